@@ -38,6 +38,7 @@
     </menu>
     <menu name="Operating">
       <item name="Operations" href="docs/operations.html"/>
+      <item name="Continuous backup" href="docs/continuous-backup.html"/>
       <item name="Disaster recovery" href="docs/disaster-recovery.html"/>
       <item name="Storage engines" href="docs/storage.html"/>
       <item name="Command reference" href="docs/commands.html"/>

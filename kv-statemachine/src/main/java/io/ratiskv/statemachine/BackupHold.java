@@ -15,6 +15,9 @@ import org.slf4j.LoggerFactory;
 public final class BackupHold {
   private static final Logger LOG = LoggerFactory.getLogger(BackupHold.class);
 
+  /** The most log that an engine retains for a backup, before its newest snapshot. */
+  static final long MAX_BYTES = 256L << 20;
+
   private static final Duration LIFETIME = Duration.ofDays(1);
   private static final Duration MARK_INTERVAL = Duration.ofHours(1);
 

@@ -8,8 +8,6 @@ package io.ratiskv.statemachine;
  * <p>Only the applying thread may call a method, unless it is marked as thread-safe.
  */
 final class HeldLog {
-  static final long MAX_BYTES = 256L << 20;
-
   private final SealedLog log = new SealedLog(-1);
   private long snapshotIndex;
   private long uncountedBytes;
@@ -34,7 +32,7 @@ final class HeldLog {
   long limit(long purgeable, long neededIndex) {
     log.add(snapshotIndex, uncountedBytes);
     uncountedBytes = 0;
-    long maxBytes = Math.min(MAX_BYTES, spareBytes / 4);
+    long maxBytes = Math.min(BackupHold.MAX_BYTES, spareBytes / 4);
     return log.purge(
         Math.min(purgeable, log.limit(neededIndex, maxBytes, RetainedLog.MAX_ENTRIES)));
   }

@@ -51,8 +51,9 @@ final class RetainedLog {
 
   /**
    * Returns the index up to which the log may be purged; -1 if no decision is due. Retains the log
-   * for the slowest member and a continuous backup, up to a quarter of the data's size. For a
-   * follower that was sent a snapshot and still responds, only the disk limits its size.
+   * for the slowest member, up to a quarter of the data's size. For a follower that was sent a
+   * snapshot and still responds, only the disk limits its size. A {@link BackupHold} has its own
+   * limit.
    */
   long purgeable(LogRetention retention, SpaceReclaimer reclaimer, LongSupplier dataBytes) {
     if (!isPurgeDue) {
@@ -60,14 +61,16 @@ final class RetainedLog {
     }
     isPurgeDue = false;
     long needed = Math.min(slowestCommitIndex.getAsLong(), retention.neededIndex());
-    needed = Math.min(needed, retention.backup().neededIndex());
     long maxBytes = Math.max(minBytes, dataBytes.getAsLong() / 4);
     long catchingUp = retention.neededByResponsive();
     applying.lock();
     try {
       long onDisk = reclaimer.space().maxLogBytes(log.bytes());
       long forAll = log.limit(needed, Math.min(maxBytes, onDisk), MAX_ENTRIES);
-      return log.purge(Math.min(forAll, log.limit(catchingUp, onDisk, MAX_ENTRIES)));
+      long forMembers = Math.min(forAll, log.limit(catchingUp, onDisk, MAX_ENTRIES));
+      long backupBytes = Math.min(BackupHold.MAX_BYTES, onDisk / 2);
+      long forBackup = log.limit(retention.backup().neededIndex(), backupBytes, MAX_ENTRIES);
+      return log.purge(Math.min(forMembers, forBackup));
     } finally {
       applying.unlock();
     }

@@ -1,6 +1,7 @@
 package io.ratiskv.cli;
 
 import io.ratiskv.cli.backup.BackupCommand;
+import io.ratiskv.cli.backup.HistoryCommand;
 import io.ratiskv.cli.backup.OfflineCommand;
 import io.ratiskv.cli.backup.RestoreCommand;
 import io.ratiskv.cli.cluster.MemberCommand;
@@ -35,6 +36,7 @@ import io.ratiskv.cli.server.ServerCommand;
 import io.ratiskv.cli.server.StandardStreams;
 import io.ratiskv.cli.transfer.ExportCommand;
 import io.ratiskv.cli.transfer.ImportCommand;
+import io.ratiskv.cli.transfer.UndoCommand;
 import io.ratiskv.cli.x509.CertificateCommand;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
@@ -124,6 +126,8 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
     add(CommandGroup.CLUSTER, "member", () -> new MemberCommand(shell));
     add(CommandGroup.CLUSTER, "backup", () -> new BackupCommand(shell));
     add(CommandGroup.CLUSTER, "restore", () -> new RestoreCommand(shell));
+    add(CommandGroup.CLUSTER, "history", () -> new HistoryCommand(shell));
+    add(CommandGroup.CLUSTER, "undo", () -> new UndoCommand(shell));
     add(CommandGroup.CLUSTER, "offline", () -> new OfflineCommand(shell));
 
     add(CommandGroup.SERVERS, "dev", () -> new DevCommand(shell));

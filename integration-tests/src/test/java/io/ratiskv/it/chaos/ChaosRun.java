@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Puts a cluster under load and injects random faults, one at a time. Then it heals all faults,
  * writes through each server, reads all keys, checks the history and compares the digests and the
- * backups.
+ * backups. A continuous backup runs throughout, and must reproduce its full backups.
  *
  * <p>The seed determines the faults, their order and duration, and the clients' calls, but not
  * thread interleaving.
@@ -121,6 +121,7 @@ final class ChaosRun {
     warmUp(cluster);
     try (StatusWatch watch = new StatusWatch(cluster, coverage);
         ChaosLoad load = new ChaosLoad(cluster, network, history, coverage, watch);
+        ChaosBackup backup = new ChaosBackup(cluster);
         Transfers transfers = new Transfers(cluster, network, coverage);
         Leaseholders leaseholders = new Leaseholders(cluster, network, coverage)) {
       watch.start();
@@ -138,6 +139,7 @@ final class ChaosRun {
       judge(transfers, judgement);
       leaseholders.judge().forEach(judgement::add);
       judgement.readAll(load.keys().used());
+      backup.verify(/* allowsGaps= */ target.name().equals(ProcessTargets.disks().name()));
       cluster.awaitWhole();
       awaitExpiry(cluster);
       Engines.awaitEqualBackups(cluster.ids().stream().map(cluster::endpoint).toList());

@@ -9,8 +9,11 @@ public interface EntryListener {
   /** Ignores the replies. Used for entries that another server submitted. */
   EntryListener NONE = new EntryListener() {};
 
-  /** Called before the entry's first command is executed. */
+  /** Called before the entry changes anything. */
   default void started(KvState state) {}
+
+  /** Called after the entry's time has deleted the expired keys, if any; before its commands. */
+  default void expired(KvState state) {}
 
   /**
    * Called after each command.

@@ -120,6 +120,7 @@ public final class KvState {
         digest.check(read.getCheck());
       }
       begin(term, read);
+      listener.expired(this);
       executor.beginEntry(featureLevel, read.getMaxDataBytes(), read.getMaxWork());
       if (featureLevel >= FeatureLevel.SESSION_LIMITS) {
         sessions.setLimits(read.getMaxSessions(), read.getMaxSessionsPerPrincipal());

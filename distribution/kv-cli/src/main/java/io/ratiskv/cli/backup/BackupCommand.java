@@ -8,6 +8,7 @@ import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.DurationConverter;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.cli.continuous.ContinuousBackup;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
 import io.ratiskv.ratis.storage.BackupFile;
@@ -16,10 +17,14 @@ import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -33,13 +38,17 @@ import picocli.CommandLine.Parameters;
           + " appears only after it is on disk and verified. An existing file is not overwritten.",
       "With - as FILE, the backup goes to standard output and the summary to standard error."
           + " Discard the output unless the exit code is 0.",
-      "'kv offline verify FILE' verifies it again; 'kv restore' creates a new cluster from it."
+      "'kv offline verify FILE' verifies it again; 'kv restore' creates a new cluster from it.",
+      "With --continuous, FILE is a directory, and the command runs until it is stopped. It takes"
+          + " full backups and copies the log between them, so that 'kv restore', 'kv export' and"
+          + " 'kv history' can read any point."
     },
     footer = {
       "",
       "Examples:",
       "  kv backup /backups/kv-monday",
-      "  kv backup - | gzip > kv-monday.gz"
+      "  kv backup - | gzip > kv-monday.gz",
+      "  kv backup --continuous /backups/kv --keep 7d"
     })
 public final class BackupCommand implements Callable<Integer> {
   private final Shell shell;
@@ -63,6 +72,16 @@ public final class BackupCommand implements Callable<Integer> {
               + " but acknowledged writes may be missing.")
   private boolean stale;
 
+  @Option(names = "--continuous", description = "Keep a continuous backup in the directory FILE.")
+  private boolean continuous;
+
+  @Option(
+      names = "--keep",
+      paramLabel = "TIME",
+      converter = DurationConverter.class,
+      description = "How far back a continuous backup can restore every point. Default: 7d.")
+  private @Nullable Duration keep;
+
   @Option(names = "--json", description = "Print a JSON object.")
   private boolean json;
 
@@ -72,6 +91,12 @@ public final class BackupCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    if (continuous) {
+      return runContinuously();
+    }
+    if (keep != null) {
+      throw new CommandException(ExitCode.USAGE, "--keep needs --continuous");
+    }
     try (LeaderCalls leader = new LeaderCalls(connection.endpoints(), timeout, connection.tls())) {
       if (!isPiped()) {
         BackupFile.checkAbsent(file);
@@ -82,10 +107,7 @@ public final class BackupCommand implements Callable<Integer> {
       SnapshotSummary summary =
           stale ? leader.callFirst(this::writeStale) : leader.call(this::write);
       Consumer<String> report = isPiped() ? shell::note : shell::say;
-      report.accept(
-          json
-              ? OfflineReport.json(file, summary).toString()
-              : file + ": " + OfflineReport.words(summary));
+      report.accept(describe(file, summary));
       return ExitCode.DONE.number();
     } catch (UncheckedIOException e) {
       throw OfflineReport.failure("no backup was created", requireNonNull(e.getCause()));
@@ -96,6 +118,40 @@ public final class BackupCommand implements Callable<Integer> {
       throw new CommandException(
           ExitCode.NOT_APPLIED, "no backup was created: " + CommandException.reason(e), e);
     }
+  }
+
+  private String describe(Path written, SnapshotSummary summary) {
+    return json
+        ? OfflineReport.json(written, summary).toString()
+        : written + ": " + OfflineReport.words(summary);
+  }
+
+  private int runContinuously() {
+    if (stale) {
+      throw new CommandException(ExitCode.USAGE, "--stale cannot be combined with --continuous");
+    }
+    if (isPiped() || (Files.exists(file) && !Files.isDirectory(file))) {
+      throw new CommandException(ExitCode.USAGE, "--continuous needs a directory, got " + file);
+    }
+    Duration kept = keep == null ? Duration.ofDays(7) : keep;
+    ContinuousBackup.Options options =
+        new ContinuousBackup.Options(
+            file,
+            connection.endpoints(),
+            connection.tls(),
+            kept,
+            Collections.min(List.of(kept, Duration.ofDays(1))),
+            timeout);
+    try {
+      new ContinuousBackup(
+              options, shell::note, (written, summary) -> shell.say(describe(written, summary)))
+          .run();
+    } catch (InterruptedException e) {
+      shell.note("the continuous backup was stopped");
+    } catch (IOException e) {
+      throw OfflineReport.failure("the continuous backup cannot run", e);
+    }
+    return ExitCode.DONE.number();
   }
 
   private boolean isPiped() {

@@ -3,12 +3,13 @@ package io.ratiskv.cli.backup;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.cli.continuous.BackupDirectory;
+import io.ratiskv.cli.continuous.ReplayOptions;
+import io.ratiskv.cli.continuous.ReplayState;
 import io.ratiskv.ratis.storage.OfflineData;
 import io.ratiskv.service.monitor.Json;
 import io.ratiskv.statemachine.LongSteps;
-import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.SnapshotSummary;
-import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -48,16 +49,16 @@ public final class OfflineCommand {
       header = "Shows the contents of data directories and backups.",
       description =
           "After quorum loss, the most advanced server is the one whose"
-              + " last entry has the highest term and, for equal terms, the highest index.")
+              + " last entry has the highest term and, for equal terms, the highest index. For a continuous backup, lists the restorable ranges.")
   int inspect(
       @Parameters(
               arity = "1..*",
               paramLabel = "PATH",
-              description = "Data directories or backup files.")
+              description = "Data directories, backup files or continuous backups.")
           List<Path> paths,
       @Option(names = "--json", description = "Print one JSON object per path and line.")
           boolean json) {
-    return examine(paths, false, json);
+    return examine(paths, null, json);
   }
 
   @Command(
@@ -69,17 +70,20 @@ public final class OfflineCommand {
         "For a data directory, also checks that the log continues from a snapshot, and that"
             + " every entry can be applied and results in the leader's digest. This needs as"
             + " much heap as the server. If a rocksdb server stopped while it imported a snapshot,"
-            + " it can also need space for the data in java.io.tmpdir."
+            + " it can also need space for the data in java.io.tmpdir.",
+        "For a continuous backup, replays each restorable range, and compares the result with every"
+            + " later full backup, byte for byte."
       })
   int verify(
       @Parameters(
               arity = "1..*",
               paramLabel = "PATH",
-              description = "Data directories or backup files.")
+              description = "Data directories, backup files or continuous backups.")
           List<Path> paths,
       @Option(names = "--json", description = "Print one JSON object per path and line.")
-          boolean json) {
-    return examine(paths, true, json);
+          boolean json,
+      @Mixin ReplayOptions replay) {
+    return examine(paths, replay.storage(), json);
   }
 
   @Command(
@@ -107,24 +111,19 @@ public final class OfflineCommand {
               paramLabel = "NAME",
               description = "The name of the new cluster. Default: the name of the old cluster.")
           @Nullable String cluster) {
-    try {
-      Survivor best = mostAdvanced(from);
-      String name = cluster == null ? best.cluster() : cluster;
-      options.check(name);
-      try (OfflineData directory = OfflineData.open(best.directory(), new LongSteps(shell::note))) {
-        SnapshotSource state = directory.source(options.scratch());
-        long bytes = SnapshotFile.estimateLength(state.summary().keys(), state.summary().bytes());
-        options.create(shell, new RestoreProgress(state, bytes, shell), name);
-      }
-      return ExitCode.DONE.number();
-    } catch (IOException e) {
-      throw OfflineReport.failure("no cluster was created", e);
-    } catch (StorageException e) {
-      ExitCode code = e.isCorruption() ? ExitCode.DATA_UNUSABLE : ExitCode.NOT_APPLIED;
-      throw new CommandException(code, "no cluster was created: " + e.getMessage(), e);
-    } catch (OutOfMemoryError e) {
-      throw OfflineReport.outOfMemory("no cluster was created", e);
-    }
+    return OfflineReport.run(
+        "no cluster was created",
+        () -> {
+          Survivor best = mostAdvanced(from);
+          String name = cluster == null ? best.cluster() : cluster;
+          options.check(name);
+          try (OfflineData directory =
+              OfflineData.open(best.directory(), new LongSteps(shell::note))) {
+            SnapshotSource state = directory.source(options.scratch());
+            options.create(shell, RestoreProgress.of(state, shell), name);
+          }
+          return ExitCode.DONE.number();
+        });
   }
 
   /**
@@ -187,16 +186,24 @@ public final class OfflineCommand {
     return best;
   }
 
-  /** Inspects or verifies each path, continuing after a failure. Returns the highest exit code. */
-  private int examine(List<Path> paths, boolean verifies, boolean json) {
+  /**
+   * Inspects or verifies each path, continuing after a failure. Returns the highest exit code.
+   *
+   * @param replay where to replay a continuous backup; null to inspect only
+   */
+  private int examine(List<Path> paths, ReplayState.@Nullable Storage replay, boolean json) {
+    boolean verifies = replay != null;
     ExitCode worst = ExitCode.DONE;
     for (Path path : paths) {
       ExitCode code;
       try {
-        code =
-            Files.isRegularFile(path)
-                ? examineBackup(path, verifies, json)
-                : examineDirectory(path, verifies, json);
+        if (Files.isRegularFile(path)) {
+          code = examineBackup(path, verifies, json);
+        } else if (BackupDirectory.isAt(path)) {
+          code = ContinuousReport.examine(path, replay, json, shell);
+        } else {
+          code = examineDirectory(path, verifies, json);
+        }
       } catch (IOException e) {
         CommandException failure = OfflineReport.failure(path.toString(), e);
         shell.note("error: " + failure.getMessage());

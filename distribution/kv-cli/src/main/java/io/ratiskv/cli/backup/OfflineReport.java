@@ -3,6 +3,7 @@ package io.ratiskv.cli.backup;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.Count;
 import io.ratiskv.cli.console.ExitCode;
+import io.ratiskv.cli.continuous.PointException;
 import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.ratis.storage.OfflineData;
 import io.ratiskv.ratis.storage.RaftDirectory;
@@ -10,6 +11,7 @@ import io.ratiskv.ratis.storage.RaftLog;
 import io.ratiskv.service.monitor.Json;
 import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.core.SnapshotSummary;
+import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -23,6 +25,29 @@ import java.util.List;
 final class OfflineReport {
   private OfflineReport() {}
 
+  /** Reads a backup or a data directory. */
+  interface Work<T> {
+    T run() throws IOException;
+  }
+
+  /**
+   * Runs work that may replay a log, and converts its failure to a {@link CommandException}.
+   *
+   * @param what the start of the message
+   */
+  static <T> T run(String what, Work<T> work) {
+    try {
+      return work.run();
+    } catch (IOException e) {
+      throw failure(what, e);
+    } catch (StorageException e) {
+      ExitCode code = e.isCorruption() ? ExitCode.DATA_UNUSABLE : ExitCode.NOT_APPLIED;
+      throw new CommandException(code, what + ": " + e.getMessage(), e);
+    } catch (OutOfMemoryError e) {
+      throw outOfMemory(what, e);
+    }
+  }
+
   /**
    * Returns the exception for an offline command that failed without changing anything.
    *
@@ -33,6 +58,7 @@ final class OfflineReport {
     ExitCode code = ExitCode.NOT_APPLIED;
     if (cause instanceof CorruptSnapshotException
         || cause instanceof DataDirectoryException
+        || cause instanceof PointException
         || cause instanceof DamagedSnapshotsException) {
       code = ExitCode.DATA_UNUSABLE;
     } else if (cause instanceof FileAlreadyExistsException

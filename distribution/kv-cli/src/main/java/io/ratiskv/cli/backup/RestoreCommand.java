@@ -3,9 +3,11 @@ package io.ratiskv.cli.backup;
 import io.ratiskv.cli.config.Setting;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.cli.continuous.Replay;
 import io.ratiskv.cli.server.ServerOptions;
 import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.core.snapshot.Backup;
+import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,17 +31,23 @@ import picocli.CommandLine.Parameters;
     },
     footer = {
       "",
-      "Example:",
+      "Examples:",
       "  kv restore /backups/kv-monday --into /var/lib/kv-new \\",
-      "    --servers n1=h1:7001/h1:7101,n2=h2:7001/h2:7101,n3=h3:7001/h3:7101"
+      "    --servers n1=h1:7001/h1:7101,n2=h2:7001/h2:7101,n3=h3:7001/h3:7101",
+      "  kv restore /backups/kv --before 2026-05-04T14:03+02:00 \\",
+      "    --into /var/lib/kv-new --servers n1=h1:7001/h1:7101"
     })
 public final class RestoreCommand implements Callable<Integer> {
   private final Shell shell;
 
-  @Parameters(paramLabel = "FILE", description = "The backup.")
+  @Parameters(
+      paramLabel = "FILE",
+      description = "The backup, or the directory of a continuous backup.")
   private Path file = Path.of("");
 
   @Mixin private NewClusterOptions options = new NewClusterOptions();
+
+  @Mixin private PastStates past = new PastStates();
 
   @Setting
   @Option(
@@ -55,17 +63,34 @@ public final class RestoreCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try {
-      options.check(cluster);
-      long bytes = Files.size(file);
-      if (bytes >= RestoreProgress.STEP_BYTES) {
-        shell.note("verifying " + file + " (" + (bytes >> 20) + " MiB)");
-      }
-      Backup backup = new Backup(file, new LongSteps(shell::note).verify(file));
-      options.create(shell, new RestoreProgress(backup, bytes, shell), cluster);
-      return ExitCode.DONE.number();
-    } catch (IOException e) {
-      throw OfflineReport.failure("nothing was restored", e);
+    return OfflineReport.run(
+        "nothing was restored",
+        () -> {
+          options.check(cluster);
+          if (Files.isDirectory(file)) {
+            restorePoint();
+          } else {
+            restoreFile();
+          }
+          return ExitCode.DONE.number();
+        });
+  }
+
+  private void restoreFile() throws IOException {
+    long bytes = Files.size(file);
+    past.checkNoPoint("the backup file " + file);
+    if (bytes >= RestoreProgress.STEP_BYTES) {
+      shell.note("verifying " + file + " (" + (bytes >> 20) + " MiB)");
+    }
+    Backup backup = new Backup(file, new LongSteps(shell::note).verify(file));
+    options.create(shell, new RestoreProgress(backup, bytes, shell), cluster);
+  }
+
+  private void restorePoint() throws IOException {
+    try (Replay replay = past.replay(file, options.scratch(), shell)) {
+      Replay.Stop stop = replay.run();
+      shell.say("stopped at " + stop);
+      options.create(shell, RestoreProgress.of(SnapshotSource.of(stop.view()), shell), cluster);
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.ratiskv.cli.backup;
 
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
 import java.io.FilterOutputStream;
@@ -20,6 +21,13 @@ final class RestoreProgress implements SnapshotSource {
     this.backup = backup;
     this.totalBytes = totalBytes;
     this.shell = shell;
+  }
+
+  /** Tracks a state whose size as a file can only be estimated. */
+  static RestoreProgress of(SnapshotSource state, Shell shell) {
+    SnapshotSummary summary = state.summary();
+    return new RestoreProgress(
+        state, SnapshotFile.estimateLength(summary.keys(), summary.bytes()), shell);
   }
 
   @Override

@@ -1,4 +1,4 @@
-/** The commands {@code backup}, {@code restore} and {@code offline}. */
+/** The commands {@code backup}, {@code restore}, {@code history} and {@code offline}. */
 @NullMarked
 package io.ratiskv.cli.backup;
 

@@ -41,6 +41,11 @@ public abstract class DataCommand implements Callable<Integer> {
   /** Runs the command and returns its exit code. */
   protected abstract int run(KvClient kv) throws IOException, InterruptedException;
 
+  /** Connects and runs the command. A command that can work without a cluster overrides this. */
+  protected int run() throws IOException, InterruptedException {
+    return run(connect());
+  }
+
   @Override
   public final Integer call() throws IOException, InterruptedException {
     for (String typed : texts()) {
@@ -50,7 +55,7 @@ public abstract class DataCommand implements Callable<Integer> {
       }
     }
     try {
-      return run(connect());
+      return run();
     } catch (IllegalArgumentException e) {
       // The client checks its arguments before it sends anything.
       throw new CommandException(ExitCode.USAGE, String.valueOf(e.getMessage()), e);

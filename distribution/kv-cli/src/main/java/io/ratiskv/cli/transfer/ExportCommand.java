@@ -2,6 +2,7 @@ package io.ratiskv.cli.transfer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ratiskv.cli.backup.PastStates;
 import io.ratiskv.cli.console.Count;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.data.DataCommand;
@@ -10,13 +11,18 @@ import io.ratiskv.client.GetResult;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.service.monitor.Json;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The command {@code export}. */
@@ -32,7 +38,8 @@ import picocli.CommandLine.Parameters;
       "",
       "Examples:",
       "  kv export > all.jsonl",
-      "  kv export config/ | gzip > config.jsonl.gz"
+      "  kv export config/ | gzip > config.jsonl.gz",
+      "  kv export users/ --backup /backups/kv --before 88213"
     })
 public final class ExportCommand extends DataCommand {
   /** Entries are printed in groups, which bounds the memory and detects a closed output. */
@@ -46,23 +53,61 @@ public final class ExportCommand extends DataCommand {
       description = "Export only the keys with this prefix.")
   private String prefix = "";
 
+  @Option(
+      names = "--backup",
+      paramLabel = "PATH",
+      description = "Export from a backup file or a continuous backup instead of the cluster.")
+  private @Nullable Path backup;
+
+  @Mixin private PastStates past = new PastStates();
+
+  @Override
+  protected int run() throws IOException, InterruptedException {
+    if (backup == null) {
+      past.checkNoPoint("a running cluster");
+      return super.run();
+    }
+    Progress progress = progress();
+    past.read(
+        backup,
+        prefix,
+        shell,
+        (key, value, ttl) -> {
+          print(key, value, ttl);
+          progress.add(1);
+          if (progress.count() % GROUP_KEYS == 0) {
+            shell.flush();
+          }
+        });
+    shell.flush();
+    return done(progress);
+  }
+
+  private Progress progress() {
+    return new Progress(shell, keys -> "exported " + keys + " keys so far");
+  }
+
+  private int done(Progress progress) {
+    shell.note("exported " + Count.of(progress.count(), "key"));
+    return ExitCode.DONE.number();
+  }
+
   @Override
   protected int run(KvClient kv) {
-    Progress progress = new Progress(shell, keys -> "exported " + keys + " keys so far");
+    Progress progress = progress();
     try (Stream<Entry> scan =
         kv.scan(prefix.isEmpty() ? KeyRange.all() : KeyRange.prefix(prefix))) {
       for (Iterator<Entry> entries = scan.iterator(); entries.hasNext(); ) {
         List<Entry> group = nextGroup(entries);
         List<Optional<Duration>> ttls = ttls(kv, group);
         for (int i = 0; i < group.size(); i++) {
-          print(group.get(i), ttls.get(i));
+          print(group.get(i).key(), group.get(i).value(), ttls.get(i));
         }
         shell.flush();
         progress.add(group.size());
       }
     }
-    shell.note("exported " + Count.of(progress.count(), "key"));
-    return ExitCode.DONE.number();
+    return done(progress);
   }
 
   private static List<Entry> nextGroup(Iterator<Entry> entries) {
@@ -96,8 +141,8 @@ public final class ExportCommand extends DataCommand {
     return now.found() ? now.expiresAfter() : Optional.of(Duration.ofMillis(1));
   }
 
-  private void print(Entry entry, Optional<Duration> ttl) {
-    Json line = new Json().put("key", entry.key()).put("value", entry.value());
+  private void print(byte[] key, byte[] value, Optional<Duration> ttl) {
+    Json line = new Json().put("key", key).put("value", value);
     ttl.ifPresent(left -> line.put("expiresAfterMillis", left.toMillis()));
     shell.out().writeBytes((line + "\n").getBytes(UTF_8));
   }

@@ -11,7 +11,6 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -129,16 +128,9 @@ public final class ImportCommand extends DataCommand {
 
   /** Imports a pipe. The input is read twice, so it is first copied to a private temporary file. */
   private void importStream(KvClient kv) throws IOException {
-    Path copy = Files.createTempFile("kv-import-", ".tmp");
-    copy.toFile().deleteOnExit();
-    try {
-      try (OutputStream out = Files.newOutputStream(copy);
-          InputStream pipe = isStandardInput() ? null : Files.newInputStream(path)) {
-        (pipe == null ? shell.in() : pipe).transferTo(out);
-      }
-      importFile(kv, copy);
-    } finally {
-      Files.deleteIfExists(copy);
+    try (InputStream pipe = isStandardInput() ? null : Files.newInputStream(path);
+        TemporaryCopy copy = TemporaryCopy.of(pipe == null ? shell.in() : pipe)) {
+      importFile(kv, copy.path());
     }
   }
 

@@ -8,15 +8,13 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.io.JsonEOFException;
+import io.ratiskv.cli.transfer.JsonFields.Field;
 import io.ratiskv.protocol.Limits;
 import java.io.IOException;
-import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Streams the entries of the three supported JSON formats. Each top-level value identifies its
@@ -66,11 +64,33 @@ final class JsonRows {
 
   /** Passes each entry to the consumer, in the order of the file. */
   static void read(TextFile file, Consumer<Row> rows, Warnings warnings) throws IOException {
+    read(file, rows, warnings, JsonRows::readTopLevel);
+  }
+
+  /** Passes each object of a file to the consumer. The objects may have only the known fields. */
+  static void readObjects(TextFile file, Set<String> known, Consumer<JsonFields> objects)
+      throws IOException {
+    read(
+        file,
+        row -> {},
+        new Warnings(false),
+        reader -> {
+          objects.accept(reader.readFields(reader.startObject(), known));
+          reader.currentKey = new byte[0];
+        });
+  }
+
+  private interface TopLevel {
+    void readWith(JsonRows reader) throws IOException;
+  }
+
+  private static void read(TextFile file, Consumer<Row> rows, Warnings warnings, TopLevel value)
+      throws IOException {
     try (JsonParser parser = JSON.createParser(file.open(null))) {
       JsonRows reader = new JsonRows(parser, rows, warnings);
       try {
         while (parser.nextToken() != null) {
-          reader.readTopLevel();
+          value.readWith(reader);
         }
       } catch (JsonProcessingException e) {
         throw reader.syntaxError(e).withKey(reader.currentKey);
@@ -147,10 +167,10 @@ final class JsonRows {
     boolean hasKeys = false;
     boolean hasValues = false;
     while (parser.nextToken() != JsonToken.END_ARRAY) {
-      Fields fields = readFields(startObject(), ETCD_FIELDS);
+      JsonFields fields = readFields(startObject(), ETCD_FIELDS);
       hasKeys = true;
       hasValues |= fields.has("value");
-      Row row = new Row(fields.line, fields.base64("key"), fields.base64("value"), 0);
+      Row row = new Row(fields.line(), fields.base64("key"), fields.base64("value"), 0);
       if (fields.isSet("lease")) {
         warnings.count(row, "had an etcd lease and will not expire here");
       }
@@ -182,15 +202,15 @@ final class JsonRows {
     return parser.currentTokenLocation().getLineNr();
   }
 
-  private Fields readFields(long line, Set<String> known) throws IOException {
-    Fields fields = new Fields(line, new HashMap<>());
+  private JsonFields readFields(long line, Set<String> known) throws IOException {
+    JsonFields fields = new JsonFields(line, new HashMap<>());
     for (; parser.currentToken() == JsonToken.FIELD_NAME; parser.nextToken()) {
       String name = parser.currentName();
       if (!known.contains(name)) {
         throw unknownField(name, known);
       }
       JsonToken type = parser.nextToken();
-      if (fields.byName.put(name, new Field(type, parser.getText())) != null) {
+      if (fields.byName().put(name, new Field(type, parser.getText())) != null) {
         throw new BadFileException(line(), "the field \"" + name + "\" occurs twice");
       }
       if (type == JsonToken.VALUE_STRING && name.startsWith("key")) {
@@ -209,17 +229,17 @@ final class JsonRows {
             .formatted(name, String.join(", ", known.stream().sorted().toList())));
   }
 
-  private static Row ownRow(Fields fields) {
+  private static Row ownRow(JsonFields fields) {
     long ttl = fields.number("expiresAfterMillis");
     if (fields.has("expiresAfterMillis") && (ttl < 1 || ttl > Limits.MAX_EXPIRY_MILLIS)) {
       throw fields.bad(
           "expiresAfterMillis must be from 1 to %d, got %d"
               .formatted(Limits.MAX_EXPIRY_MILLIS, ttl));
     }
-    return new Row(fields.line, fields.textOrBase64("key"), fields.textOrBase64("value"), ttl);
+    return new Row(fields.line(), fields.textOrBase64("key"), fields.textOrBase64("value"), ttl);
   }
 
-  private Row consulRow(Fields fields) {
+  private Row consulRow(JsonFields fields) {
     // Otherwise a plain value that happens to be valid Base64 would be decoded.
     if (!fields.has("flags")) {
       throw fields.bad(
@@ -231,77 +251,20 @@ final class JsonRows {
       consulScope = scope;
     } else if (!scope.equals(consulScope)) {
       warnings.rejectUnlessForced(
-          fields.line,
+          fields.line(),
           "the keys belong to several Consul namespaces or partitions, so keys with the same name"
               + " overwrite each other",
           "Export one namespace at a time");
     }
-    byte[] key = Row.utf8(fields.line, fields.text("key"));
-    Row row = new Row(fields.line, key, fields.base64("value"), 0);
+    byte[] key = Row.utf8(fields.line(), fields.text("key"));
+    Row row = new Row(fields.line(), key, fields.base64("value"), 0);
     if (fields.isSet("flags")) {
       warnings.count(row, "had Consul flags, which are not imported");
     }
     return row;
   }
 
-  private static String scope(Fields fields, String name) {
+  private static String scope(JsonFields fields, String name) {
     return fields.text(name).isEmpty() ? "default" : fields.text(name);
-  }
-
-  private record Field(JsonToken type, String text) {}
-
-  /** The fields of one entry. A field that is null counts as absent. */
-  private record Fields(long line, Map<String, Field> byName) {
-    private @Nullable Field get(String name) {
-      Field field = byName.get(name);
-      return field == null || field.type == JsonToken.VALUE_NULL ? null : field;
-    }
-
-    boolean has(String name) {
-      return get(name) != null;
-    }
-
-    boolean isSet(String name) {
-      Field field = get(name);
-      return field != null && !field.text.equals("0");
-    }
-
-    /** Returns a string field, or an empty string if it is absent. */
-    String text(String name) {
-      Field field = get(name);
-      if (field != null && field.type != JsonToken.VALUE_STRING) {
-        throw bad("\"" + name + "\" must be a JSON string");
-      }
-      return field == null ? "" : field.text;
-    }
-
-    /** Returns an integer field, or 0 if it is absent. */
-    long number(String name) {
-      Field field = get(name);
-      try {
-        return field == null ? 0 : Long.parseLong(field.text);
-      } catch (NumberFormatException e) {
-        throw bad("\"" + name + "\" must be a 64-bit integer");
-      }
-    }
-
-    byte[] base64(String name) {
-      try {
-        return Base64.getDecoder().decode(text(name));
-      } catch (IllegalArgumentException e) {
-        throw bad("\"" + name + "\" is not valid Base64");
-      }
-    }
-
-    byte[] textOrBase64(String name) {
-      if (has(name) == has(name + "Base64")) {
-        throw bad("expected exactly one of \"%s\" and \"%sBase64\"".formatted(name, name));
-      }
-      return has(name) ? Row.utf8(line, text(name)) : base64(name + "Base64");
-    }
-
-    BadFileException bad(String cause) {
-      return new BadFileException(line, cause);
-    }
   }
 }

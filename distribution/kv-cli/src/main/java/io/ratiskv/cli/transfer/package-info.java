@@ -1,4 +1,4 @@
-/** The commands {@code kv export} and {@code kv import}, and the file formats that they handle. */
+/** The commands {@code export}, {@code import} and {@code undo}, and their file formats. */
 @NullMarked
 package io.ratiskv.cli.transfer;
 

@@ -119,7 +119,7 @@ public final class SnapshotReader {
    *
    * @param name the file name, for error messages
    */
-  static Loaded read(String name, InputStream in) throws IOException {
+  public static Loaded read(String name, InputStream in) throws IOException {
     SnapshotReader reader = new SnapshotReader(name, in);
     SnapshotSummary summary = reader.summary;
     Store store = new Store(summary.version());

@@ -1,0 +1,79 @@
+package io.ratiskv.cli.backup;
+
+import io.ratiskv.cli.console.Count;
+import io.ratiskv.cli.console.ExitCode;
+import io.ratiskv.cli.console.Shell;
+import io.ratiskv.cli.continuous.BackupDirectory;
+import io.ratiskv.cli.continuous.Point;
+import io.ratiskv.cli.continuous.Rehearsal;
+import io.ratiskv.cli.continuous.ReplayState;
+import io.ratiskv.cli.continuous.Inventory;
+import io.ratiskv.service.monitor.Json;
+import io.ratiskv.statemachine.LongSteps;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** What {@code kv offline inspect} and {@code verify} do with a continuous backup. */
+final class ContinuousReport {
+  private ContinuousReport() {}
+
+  /**
+   * Checks all files, and prints the restorable ranges.
+   *
+   * @param rehearsal where to replay each range; null for no replay
+   */
+  static ExitCode examine(
+      Path path, ReplayState.@Nullable Storage rehearsal, boolean json, Shell shell)
+      throws IOException {
+    LongSteps steps = new LongSteps(shell::note);
+    BackupDirectory directory = BackupDirectory.list(path);
+    Inventory inventory = Inventory.of(directory, steps);
+    List<String> faults = new ArrayList<>(inventory.faults());
+    if (inventory.ranges().isEmpty()) {
+      faults.add(path + " has no intact full backup, so nothing can be restored");
+    }
+    String verdict = "a continuous backup";
+    if (rehearsal != null && faults.isEmpty()) {
+      int compared = 0;
+      for (Inventory.Range range : inventory.ranges()) {
+        compared += Rehearsal.run(directory, range, rehearsal, steps);
+      }
+      verdict = "whole, " + verdict + " whose log reproduced " + Count.of(compared, "full backup");
+    }
+    shell.say(json ? json(path, inventory, faults).toString() : words(path, verdict, inventory));
+    faults.forEach(fault -> shell.note("error: " + fault));
+    return faults.isEmpty() ? ExitCode.DONE : ExitCode.DATA_UNUSABLE;
+  }
+
+  private static String words(Path path, String verdict, Inventory inventory) {
+    List<String> lines = new ArrayList<>();
+    lines.add(path + ": " + verdict);
+    lines.add("  epoch       " + Long.toUnsignedString(inventory.epoch()));
+    for (Inventory.Range range : inventory.ranges()) {
+      lines.add("  restorable  " + range.first() + " to " + range.last());
+    }
+    return String.join("\n", lines);
+  }
+
+  private static Json json(Path path, Inventory inventory, List<String> faults) {
+    List<Json> ranges =
+        inventory.ranges().stream()
+            .map(
+                range ->
+                    new Json().put("first", json(range.first())).put("last", json(range.last())))
+            .toList();
+    return new Json()
+        .put("path", path.toString())
+        .put("epoch", inventory.epoch())
+        .put("ranges", ranges)
+        .put("faults", faults.stream().map(fault -> new Json().put("fault", fault)).toList());
+  }
+
+  private static Json json(Inventory.Bound bound) {
+    Json object = new Json().put("index", bound.index()).put("version", bound.version());
+    return bound.millis() == 0 ? object : object.put("time", Point.format(bound.millis()));
+  }
+}

@@ -1,0 +1,135 @@
+package io.ratiskv.cli.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ratiskv.cli.console.CommandException;
+import io.ratiskv.cli.console.ExitCode;
+import io.ratiskv.cli.console.Shell;
+import io.ratiskv.cli.continuous.History;
+import io.ratiskv.cli.continuous.PastChange;
+import io.ratiskv.cli.continuous.Point;
+import io.ratiskv.cli.continuous.ReplayOptions;
+import io.ratiskv.statemachine.LongSteps;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The command {@code history}. */
+@Command(
+    name = "history",
+    header = "Shows who changed which keys, from a continuous backup.",
+    description = {
+      "Prints each change in order, with its version, time, principal, values and session. It reads"
+          + " only the directory, so no access rule applies.",
+      "A POINT is a version, or a time with an offset. If the log has a gap between the points, the"
+          + " command prints all other changes and exits with 7."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  kv history /backups/kv users/ --since 2026-05-04T14:00+02:00",
+      "  kv history /backups/kv --since 88213 --by client/billing --json"
+    })
+public final class HistoryCommand implements Callable<Integer> {
+  /** Flushing also detects a closed output. */
+  private static final int FLUSH_BYTES = 1 << 16;
+
+  private final Shell shell;
+
+  @Parameters(index = "0", paramLabel = "DIR", description = "The continuous backup.")
+  private Path directory = Path.of("");
+
+  @Parameters(
+      index = "1",
+      arity = "0..1",
+      paramLabel = "PREFIX",
+      description = "Only keys with this prefix.")
+  private String prefix = "";
+
+  @Option(
+      names = "--since",
+      paramLabel = "POINT",
+      converter = Point.Converter.class,
+      description = "The first point, inclusive. Default: the oldest full backup.")
+  private @Nullable Point since;
+
+  @Option(
+      names = "--until",
+      paramLabel = "POINT",
+      converter = Point.Converter.class,
+      description = "The last point, inclusive. Default: the end of the log.")
+  private @Nullable Point until;
+
+  @Option(
+      names = "--by",
+      paramLabel = "WHO",
+      description = "Only the changes of a principal, such as client/billing, or a session number.")
+  private @Nullable String by;
+
+  @Option(names = "--json", description = "Print JSON Lines, which 'kv undo' reads.")
+  private boolean json;
+
+  @Mixin private ReplayOptions replay = new ReplayOptions();
+
+  private long printed;
+  private long unflushedBytes;
+
+  public HistoryCommand(Shell shell) {
+    this.shell = shell;
+  }
+
+  @Override
+  public Integer call() {
+    if (since != null
+        && until != null
+        && since.isTime() == until.isTime()
+        && since.number() > until.number()) {
+      throw new CommandException(
+          ExitCode.USAGE, "--since is " + since + ", which is after --until, " + until);
+    }
+    History.Result result =
+        OfflineReport.run(
+            "the history is incomplete",
+            () ->
+                new History(
+                        PastStates.open(directory),
+                        PastStates.keys(prefix),
+                        since,
+                        until,
+                        this::print)
+                    .run(replay.storage(), new LongSteps(shell::note)));
+    shell.flush();
+    if (printed == 0) {
+      shell.note("no change matches");
+    }
+    if (result.logEnd() != null) {
+      shell.note("the log ends at " + result.logEnd());
+    }
+    result.gaps().forEach(gap -> shell.note("error: the history is incomplete: " + gap));
+    return (result.gaps().isEmpty() ? ExitCode.DONE : ExitCode.DATA_UNUSABLE).number();
+  }
+
+  private void print(PastChange change) {
+    if (by != null && !isBy(by, change.origin())) {
+      return;
+    }
+    byte[] line =
+        ((json ? HistoryLines.json(change) : HistoryLines.text(change)) + "\n").getBytes(UTF_8);
+    shell.out().writeBytes(line);
+    printed++;
+    unflushedBytes += line.length;
+    if (unflushedBytes >= FLUSH_BYTES) {
+      unflushedBytes = 0;
+      shell.flush();
+    }
+  }
+
+  private static boolean isBy(String who, PastChange.Origin origin) {
+    return !origin.isExpiry()
+        && (who.equals(origin.principal()) || who.equals(Long.toString(origin.session())));
+  }
+}

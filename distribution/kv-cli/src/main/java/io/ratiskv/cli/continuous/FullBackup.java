@@ -1,0 +1,26 @@
+package io.ratiskv.cli.continuous;
+
+import io.ratiskv.statemachine.core.SnapshotSummary;
+import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An ordinary backup in the directory of a continuous backup, as its name describes it.
+ *
+ * @param index its last log entry
+ * @param time when it was complete, by the clock of the process that wrote it; rounded up
+ */
+record FullBackup(Path path, long index, Instant time) {
+  /** Returns the header; null if it is corrupt. */
+  @Nullable SnapshotSummary header() throws IOException {
+    try {
+      return SnapshotReader.header(path);
+    } catch (CorruptSnapshotException e) {
+      return null;
+    }
+  }
+}

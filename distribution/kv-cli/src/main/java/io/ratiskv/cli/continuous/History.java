@@ -1,0 +1,208 @@
+package io.ratiskv.cli.continuous;
+
+import io.ratiskv.cli.continuous.PastChange.Origin;
+import io.ratiskv.protocol.v1.LogEntry;
+import io.ratiskv.statemachine.LongSteps;
+import io.ratiskv.statemachine.core.EntryListener;
+import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.Reply;
+import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.KeyRange;
+import io.ratiskv.statemachine.core.watch.ChangeHistory.Change;
+import io.ratiskv.statemachine.core.watch.WatchCursor;
+import io.ratiskv.statemachine.core.watch.WatchedRanges;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports past changes in order, by watching a replayed state. It reports one change for each key
+ * and version, however often a transaction wrote the key. Not thread-safe.
+ */
+public final class History {
+  private final BackupDirectory directory;
+  private final KeyRange keys;
+  private final Consumer<PastChange> listener;
+
+  /** The first position to report; null for the oldest. */
+  private final @Nullable Limit since;
+
+  /** The first position that is no longer reported. */
+  private final Limit end;
+
+  /**
+   * Locates the points, which are both inclusive.
+   *
+   * @param since null for the oldest full backup
+   * @param until null for the end of the log. A later point means the same
+   * @throws PointException if the log does not cover a time
+   */
+  public History(
+      BackupDirectory directory,
+      KeyRange keys,
+      @Nullable Point since,
+      @Nullable Point until,
+      Consumer<PastChange> listener)
+      throws IOException {
+    this.directory = directory;
+    this.keys = keys;
+    this.listener = listener;
+    this.since = since == null ? null : Limit.of(directory, since);
+    boolean isOpen = until == null || isAfterLog(directory, until.next());
+    this.end = until == null || isOpen ? Limit.END : Limit.of(directory, until.next());
+  }
+
+  private static boolean isAfterLog(BackupDirectory directory, Point point) throws IOException {
+    return point.isTime()
+        && TimeSearch.find(directory.logs(), point.number()).outcome()
+            == TimeSearch.Outcome.BEYOND_END;
+  }
+
+  /**
+   * How a history ended.
+   *
+   * @param gaps describes each part of the log that is unavailable
+   * @param logEnd the version and time at which the log ended; null if it went on
+   */
+  public record Result(List<String> gaps, @Nullable String logEnd) {}
+
+  /**
+   * Reports the changes. After a gap it continues with the next full backup.
+   *
+   * @throws PointException if the first point cannot be restored
+   */
+  public Result run(ReplayState.Storage storage, LongSteps steps) throws IOException {
+    List<String> gaps = new ArrayList<>();
+    FullBackup backup =
+        since == null && !directory.backups().isEmpty()
+            ? directory.backups().get(0)
+            : Replay.newestBefore(directory, since == null ? Limit.END : since);
+    while (backup != null) {
+      try (Replay replay = Replay.from(directory, backup, end, storage, steps)) {
+        if (reportUntilEnd(replay)) {
+          break;
+        }
+        ReplayState state = replay.state();
+        if (since != null && !since.isReachedBy(state.index(), state.state().version())) {
+          throw replay.interruption(
+              "the log ends at entry " + state.index() + ", before " + since.name());
+        }
+        if (replay.isAtEnd()) {
+          return new Result(gaps, new Replay.Stop(state.view(), state.millis()).toString());
+        }
+        gaps.add(String.valueOf(replay.interruption("").getMessage()));
+        backup =
+            directory.backups().stream()
+                .filter(later -> later.index() > state.index())
+                .findFirst()
+                .orElse(null);
+      }
+    }
+    return new Result(gaps, null);
+  }
+
+  /** Returns false if an entry before {@link #end} is unavailable. */
+  @SuppressWarnings("ReferenceEquality") // A replay replaces its state when it moves to disk.
+  private boolean reportUntilEnd(Replay replay) throws IOException {
+    ReplayState state = replay.state();
+    Watcher watcher = null;
+    while (!end.isReachedBy(state.index(), state.state().version())) {
+      CopiedEntry entry = replay.next();
+      if (entry == null) {
+        return false;
+      }
+      if (watcher == null || watcher.state != state.state()) {
+        watcher = new Watcher(state.state(), entry);
+      }
+      watcher.entry = entry;
+      watcher.parsed = null;
+      replay.apply(entry, watcher);
+    }
+    return true;
+  }
+
+  /** Collects the changes after each step of an entry, when their author is known. */
+  private final class Watcher implements EntryListener {
+    private final KvState state;
+    private final WatchedRanges ranges;
+    private final WatchCursor cursor;
+    private CopiedEntry entry;
+    private @Nullable LogEntry parsed;
+
+    Watcher(KvState state, CopiedEntry entry) {
+      this.state = state;
+      this.entry = entry;
+      this.ranges = state.history().watched();
+      this.cursor = ranges.open(keys, true, WatchedRanges.NO_VERSION, Long.MAX_VALUE, () -> {});
+    }
+
+    @Override
+    public void expired(KvState now) {
+      if (hasChanges()) {
+        report("", 0);
+      }
+    }
+
+    @Override
+    public void replied(KvState now, int position, Reply reply) {
+      if (reply instanceof Reply.Applied applied && hasChanges()) {
+        report(parsed().getCommands(position).getPrincipal(), applied.session());
+      }
+    }
+
+    private boolean hasChanges() {
+      ranges.dispatch(System.nanoTime(), () -> Long.MAX_VALUE);
+      if (cursor.isLost()) {
+        throw new AssertionError("bug: a watch without limits has lost its position");
+      }
+      return cursor.peek() != null;
+    }
+
+    private LogEntry parsed() {
+      try {
+        parsed = parsed == null ? LogEntry.parseFrom(entry.data()) : parsed;
+        return parsed;
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+
+    private void report(String principal, long session) {
+      Origin origin =
+          new Origin(
+              state.clusterEpoch(),
+              parsed().getWallMillis(),
+              state.timeMillis(),
+              principal,
+              session);
+      for (Change first = cursor.peek(); first != null; first = cursor.peek()) {
+        long version = first.version();
+        Map<Bytes, PastChange> byKey = takeVersion(version, origin);
+        if (end.isAfter(entry.index(), version)
+            && (since == null || !since.isAfter(entry.index(), version))) {
+          byKey.values().stream()
+              .filter(change -> change.value() != null || change.previous() != null)
+              .forEach(listener);
+        }
+      }
+    }
+
+    private Map<Bytes, PastChange> takeVersion(long version, Origin origin) {
+      Map<Bytes, PastChange> byKey = new LinkedHashMap<>();
+      for (Change next = cursor.peek();
+          next != null && next.version() == version;
+          next = cursor.peek()) {
+        PastChange earlier = byKey.get(next.key());
+        var previous = earlier == null ? next.previous() : earlier.previous();
+        byKey.put(next.key(), new PastChange(next.key(), version, next.value(), previous, origin));
+        cursor.advance();
+      }
+      return byKey;
+    }
+  }
+}

@@ -1,0 +1,169 @@
+package io.ratiskv.cli.continuous;
+
+import io.ratiskv.cli.continuous.LogFile.LogRecord;
+import io.ratiskv.cli.continuous.LogFormat.Frame;
+import io.ratiskv.statemachine.LongSteps;
+import io.ratiskv.statemachine.core.SnapshotSummary;
+import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Checks the files of a continuous backup, and finds what they can restore without a replay. */
+public final class Inventory {
+  /**
+   * A state at the end of a range.
+   *
+   * @param version its version; can be too low if the backup was catching up
+   * @param millis its time in milliseconds since 1970; 0 if that is unknown
+   */
+  public record Bound(long index, long version, long millis) {
+    @Override
+    public String toString() {
+      return "version " + version + (millis == 0 ? "" : " (" + Point.format(millis) + ")");
+    }
+  }
+
+  /** A full backup and the log after it, which can restore every state between the two bounds. */
+  public record Range(Bound first, Bound last) {}
+
+  /** Consecutive intact entries. */
+  private record Run(long firstIndex, Bound last) {}
+
+  private final long epoch;
+  private final List<Run> runs = new ArrayList<>();
+  private final List<Range> ranges = new ArrayList<>();
+
+  /** The faults, by the first entry that they affect. */
+  private final NavigableMap<Long, String> faults = new TreeMap<>();
+
+  private Inventory(long epoch) {
+    this.epoch = epoch;
+  }
+
+  /** Reads and verifies all files. */
+  public static Inventory of(BackupDirectory directory, LongSteps steps) throws IOException {
+    return of(directory, directory.backups(), directory.logs(), steps);
+  }
+
+  /**
+   * Reads some of the files.
+   *
+   * @param steps null to read only the headers of the backups
+   */
+  static Inventory of(
+      BackupDirectory directory,
+      List<FullBackup> backups,
+      List<LogFile> logs,
+      @Nullable LongSteps steps)
+      throws IOException {
+    Inventory inventory = new Inventory(directory.epoch().orElse(0));
+    inventory.readLogs(logs, backups.isEmpty() ? Long.MAX_VALUE : backups.get(0).index());
+    for (FullBackup backup : backups) {
+      inventory.readBackup(backup, steps);
+    }
+    return inventory;
+  }
+
+  public long epoch() {
+    return epoch;
+  }
+
+  /** Returns the restorable ranges, oldest first. */
+  public List<Range> ranges() {
+    return ranges;
+  }
+
+  /** Describes each missing, truncated or corrupt file. A gap is no fault. */
+  public List<String> faults() {
+    return List.copyOf(faults.values());
+  }
+
+  /** Describes the faults that begin within a span of entries, both inclusive. */
+  List<String> faults(long firstIndex, long lastIndex) {
+    return List.copyOf(faults.subMap(firstIndex, true, lastIndex, true).values());
+  }
+
+  /** Returns the index of the last intact entry; -1 if there is none. */
+  long lastIndex() {
+    return runs.isEmpty() ? -1 : runs.get(runs.size() - 1).last().index();
+  }
+
+  private void readLogs(List<LogFile> logs, long oldestBackupIndex) throws IOException {
+    // What is wrong with the end of a file matters only if the next file does not supersede it.
+    String damage = null;
+    String after = "";
+    for (LogFile file : logs) {
+      long lastIndex = runs.isEmpty() ? oldestBackupIndex : lastIndex();
+      try (LogFile.Reader reader = file.open()) {
+        if (reader.header().epoch() != epoch) {
+          throw new DamagedLogException(file.path(), "it belongs to another epoch");
+        }
+        long previousIndex = reader.header().previousIndex();
+        if (previousIndex > lastIndex) {
+          String missing =
+              "the entries %d to %d are missing: %sa file before %s was deleted"
+                  .formatted(lastIndex + 1, previousIndex, after, file.path());
+          addFault(lastIndex + 1, damage == null ? missing : damage);
+        }
+        damage = null;
+        after = file.path() + " is truncated, or ";
+        for (LogRecord found = reader.next(); found != null; found = reader.next()) {
+          add(found.frame());
+        }
+      } catch (DamagedLogException e) {
+        damage = damage == null ? e.getMessage() : damage + "; " + e.getMessage();
+      }
+    }
+    if (damage != null) {
+      addFault(lastIndex() + 1, damage);
+    }
+  }
+
+  private void addFault(long index, String fault) {
+    faults.merge(index, fault, (one, other) -> one + "; " + other);
+  }
+
+  private void add(Frame frame) {
+    Run run = new Run(frame.firstIndex(), new Bound(frame.firstIndex() - 1, 0, 0));
+    if (!runs.isEmpty() && frame.firstIndex() <= lastIndex() + 1) {
+      run = runs.remove(runs.size() - 1);
+    }
+    Bound last =
+        new Bound(
+            frame.lastIndex(),
+            Math.max(frame.version(), run.last().version()),
+            frame.millis() == 0 ? run.last().millis() : frame.millis());
+    runs.add(new Run(run.firstIndex(), last));
+  }
+
+  private void readBackup(FullBackup backup, @Nullable LongSteps steps) throws IOException {
+    SnapshotSummary summary;
+    try {
+      summary = steps == null ? backup.header() : steps.verify(backup.path());
+    } catch (CorruptSnapshotException e) {
+      addFault(backup.index(), String.valueOf(e.getMessage()));
+      return;
+    }
+    if (summary == null || summary.epoch() != epoch || summary.index() != backup.index()) {
+      addFault(backup.index(), backup.path() + " is corrupt, renamed or from another epoch");
+      return;
+    }
+    Bound first = new Bound(backup.index(), summary.version(), backup.time().toEpochMilli());
+    Bound last = first;
+    for (Run run : runs) {
+      Bound end = run.last();
+      if (run.firstIndex() <= first.index() + 1 && end.index() > first.index()) {
+        last = new Bound(end.index(), Math.max(end.version(), first.version()), end.millis());
+      }
+    }
+    if (!ranges.isEmpty() && ranges.get(ranges.size() - 1).last().index() >= first.index()) {
+      // The earlier range already ends where this backup's log does.
+      return;
+    }
+    ranges.add(new Range(first, last));
+  }
+}

@@ -1,0 +1,139 @@
+package io.ratiskv.cli.transfer;
+
+import com.fasterxml.jackson.core.JsonToken;
+import io.ratiskv.cli.transfer.JsonFields.Field;
+import io.ratiskv.protocol.Limits;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * One line of {@code kv history --json}, with what an undo needs.
+ *
+ * @param previous the key and its previous value; that value is empty if the key did not exist
+ * @param valueBytes the length of the new value; -1 if the key was deleted
+ * @param previousVersion 0 if the key did not exist
+ * @param expiryMillis when the previous value would have expired, in milliseconds since 1970;
+ *     {@link #NEVER} if it had no TTL
+ */
+record ChangeLine(
+    Row previous,
+    long version,
+    int valueBytes,
+    long previousVersion,
+    boolean wasLeased,
+    long expiryMillis,
+    String epoch) {
+  static final long NEVER = Long.MAX_VALUE;
+
+  private static final Set<String> FIELDS =
+      Set.of(
+          "key",
+          "keyBase64",
+          "version",
+          "type",
+          "time",
+          "principal",
+          "session",
+          "value",
+          "valueBase64",
+          "previousVersion",
+          "previousValue",
+          "previousValueBase64",
+          "previousLeased",
+          "previousExpiresAfterMillis",
+          "epoch");
+
+  /**
+   * Passes each line to a consumer, in the order of the file.
+   *
+   * @throws BadFileException if a line is invalid
+   */
+  static void read(TextFile file, Consumer<ChangeLine> lines) throws IOException {
+    JsonRows.readObjects(file, FIELDS, fields -> lines.accept(of(fields)));
+  }
+
+  private static ChangeLine of(JsonFields fields) {
+    for (String name : new String[] {"version", "type", "previousVersion", "epoch"}) {
+      if (!fields.has(name)) {
+        throw fields.bad("\"" + name + "\" is missing: expected a line of 'kv history --json'");
+      }
+    }
+    long version = fields.number("version");
+    long previousVersion = fields.number("previousVersion");
+    if (previousVersion < 0 || previousVersion >= version) {
+      throw fields.bad(
+          "\"previousVersion\" must be from 0 to below the version %d, got %d"
+              .formatted(version, previousVersion));
+    }
+    String type = fields.text("type");
+    if (!type.matches("put|delete|expire")) {
+      throw fields.bad("\"type\" must be put, delete or expire, got \"%.40s\"".formatted(type));
+    }
+    boolean isPut = type.equals("put");
+    byte[] value = bytes(fields, "value", isPut, "the type is " + type);
+    byte[] previous =
+        bytes(fields, "previousValue", previousVersion != 0, "\"previousVersion\" is 0");
+    return new ChangeLine(
+        new Row(fields.line(), fields.textOrBase64("key"), previous, 0),
+        version,
+        isPut ? value.length : -1,
+        previousVersion,
+        wasLeased(fields),
+        expiryMillis(fields),
+        fields.text("epoch"));
+  }
+
+  private static byte[] bytes(JsonFields fields, String name, boolean isExpected, String whyNot) {
+    if (isExpected) {
+      return fields.textOrBase64(name);
+    }
+    if (fields.has(name) || fields.has(name + "Base64")) {
+      throw fields.bad("the line has a \"" + name + "\", although " + whyNot);
+    }
+    return new byte[0];
+  }
+
+  private static boolean wasLeased(JsonFields fields) {
+    Field leased = fields.get("previousLeased");
+    if (leased != null && !leased.type().isBoolean()) {
+      throw fields.bad("\"previousLeased\" must be true or false");
+    }
+    return leased != null && leased.type() == JsonToken.VALUE_TRUE;
+  }
+
+  private static long expiryMillis(JsonFields fields) {
+    long millis;
+    try {
+      // Without a time, the TTL can only start again.
+      millis =
+          fields.has("time")
+              ? Instant.parse(fields.text("time")).toEpochMilli()
+              : System.currentTimeMillis();
+    } catch (DateTimeParseException | ArithmeticException e) {
+      throw fields.bad("\"time\" must have the form 2026-05-04T12:03:07.412Z");
+    }
+    long left = fields.number("previousExpiresAfterMillis");
+    if (left < 0 || left > Limits.MAX_EXPIRY_MILLIS) {
+      throw fields.bad(
+          "\"previousExpiresAfterMillis\" must be from 0 to %d, got %d"
+              .formatted(Limits.MAX_EXPIRY_MILLIS, left));
+    }
+    if (!fields.has("previousExpiresAfterMillis")) {
+      return NEVER;
+    }
+    // What had expired stays so, even if this machine's clock is behind the leader's.
+    return left == 0 ? 0 : millis + left;
+  }
+
+  byte[] key() {
+    return previous.key();
+  }
+
+  /** Returns the key's version after this change; 0 if it was deleted. */
+  long resultingVersion() {
+    return valueBytes < 0 ? 0 : version;
+  }
+}

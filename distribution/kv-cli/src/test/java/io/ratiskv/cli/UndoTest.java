@@ -1,0 +1,254 @@
+package io.ratiskv.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ratiskv.client.Expiry;
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.Lease;
+import io.ratiskv.client.Transaction;
+import io.ratiskv.testing.Slow;
+import io.ratiskv.testkit.KvClusterExtension;
+import io.ratiskv.testkit.TestCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Undoes changes that a real continuous backup has recorded. Each test has its own prefix. */
+@Slow
+@ExtendWith(KvClusterExtension.class)
+class UndoTest {
+  private static final AtomicInteger TESTS = new AtomicInteger();
+
+  @TempDir static Path directory;
+  private static Map<String, String> environment;
+  private static KvClient kv;
+  private static Thread backup;
+
+  private String prefix;
+  private long damageStart;
+
+  @BeforeAll
+  static void startBackup(TestCluster cluster) {
+    kv = cluster.client().build();
+    environment = Map.of("KV_ENDPOINTS", String.join(",", cluster.endpoints()));
+    backup = new Thread(() -> run(new byte[0], "backup", "--continuous", directory.toString()));
+    backup.start();
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> Run.kv("offline", "inspect", directory.toString()).exitCode() == 0);
+  }
+
+  @AfterAll
+  static void stopBackup() throws InterruptedException {
+    backup.interrupt();
+    backup.join();
+    kv.close();
+  }
+
+  @BeforeEach
+  void choosePrefix() {
+    prefix = TESTS.incrementAndGet() + "/";
+  }
+
+  private static Run run(byte[] input, String... arguments) {
+    return Run.kv(environment, input, arguments);
+  }
+
+  private static Run undo(String lines, String... options) {
+    return run(
+        lines.getBytes(UTF_8),
+        Stream.concat(Stream.of("undo", "-"), Stream.of(options)).toArray(String[]::new));
+  }
+
+  private void put(String... keysAndValues) {
+    for (int i = 0; i < keysAndValues.length; i += 2) {
+      kv.put(prefix + keysAndValues[i], keysAndValues[i + 1]);
+    }
+  }
+
+  private void beginDamage() {
+    damageStart = kv.put("marker", "").version();
+  }
+
+  /** Waits until the backup has caught up, and returns the changes since the damage began. */
+  private String damage() {
+    String now = Long.toString(kv.put("marker", "").version() + 1);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () ->
+                Run.kv("export", "marker", "--backup=" + directory, "--before=" + now).exitCode()
+                    == 0);
+    return Run.kv("history", directory.toString(), prefix, "--json", "--since=" + damageStart)
+        .out();
+  }
+
+  private String contents() {
+    try (var entries = kv.scan(KeyRange.prefix(prefix))) {
+      return entries
+          .map(
+              entry -> entry.keyAsString().substring(prefix.length()) + "=" + entry.valueAsString())
+          .collect(Collectors.joining(" "));
+    }
+  }
+
+  @Test
+  void anUndoReversesPutsDeletesAndAppendsAndAFurtherRunChangesNothing() {
+    put("a", "1", "b", "2", "c", "3");
+    beginDamage();
+    put("a", "0", "a", "00", "new", "0");
+    kv.commit(new Transaction().delete(prefix + "b").append(prefix + "c", "0"));
+    String damage = damage();
+
+    assertThat(undo(damage, "--dry-run").out()).isEqualTo("4 keys would be restored\n");
+    assertThat(contents()).isEqualTo("a=00 c=30 new=0");
+    assertThat(undo(damage).out()).isEqualTo("4 keys restored\n");
+    assertThat(contents()).isEqualTo("a=1 b=2 c=3");
+
+    long version = kv.get(prefix + "a").version();
+    Run again = undo(damage);
+    assertThat(again.exitCode()).isZero();
+    assertThat(again.out()).isEqualTo("0 keys restored, 4 already as before\n");
+    assertThat(kv.get(prefix + "a").version()).isEqualTo(version);
+  }
+
+  @Test
+  void keysThatHaveChangedSinceAreListedAndBlockTheUndoUnlessTheyAreSkipped() {
+    put("price", "1", "fixed", "2", "cancelled", "3", "between", "4");
+    beginDamage();
+    put("price", "0", "fixed", "0", "cancelled", "0", "between", "0");
+    put("between", "good", "between", "0");
+    String damage = damage().replaceAll(".*\"value\":\"good\".*\n", "");
+    put("fixed", "5");
+    kv.delete(prefix + "cancelled");
+
+    Run blocked = undo(damage);
+    assertThat(blocked.exitCode()).isEqualTo(9);
+    assertThat(blocked.out())
+        .contains(prefix + "fixed  (now has version", prefix + "cancelled  (now deleted)")
+        .contains(prefix + "between  (a change between", "3 changed since");
+    assertThat(contents()).isEqualTo("between=0 fixed=5 price=0");
+
+    assertThat(undo(damage, "--skip-changed").exitCode()).isZero();
+    assertThat(contents()).isEqualTo("between=0 fixed=5 price=1");
+  }
+
+  @Test
+  void anUndoRestoresTtlsRevivesNothingThatHasExpiredAndSkipsLeasedKeys() {
+    try (Lease lease = kv.lease(Duration.ofMinutes(5))) {
+      kv.put(prefix + "hour", "1", Expiry.after(Duration.ofHours(1)));
+      kv.put(prefix + "released", "2", lease);
+      put("permanent", "3", "taken", "4");
+      kv.put(prefix + "brief", "5", Expiry.after(Duration.ofSeconds(2)));
+      kv.put(prefix + "clock", "", Expiry.after(Duration.ofSeconds(2)));
+      beginDamage();
+      kv.delete(prefix + "brief");
+      kv.delete(prefix + "released");
+      put("hour", "1", "taken", "0");
+      kv.put(prefix + "permanent", "3", Expiry.after(Duration.ofHours(1)));
+      kv.expire(prefix + "taken", lease);
+      await().atMost(Duration.ofMinutes(1)).until(() -> !kv.get(prefix + "clock").found());
+
+      assertThat(undo(damage()).out()).contains("2 keys restored", "2 with a lease");
+
+      assertThat(contents()).isEqualTo("hour=1 permanent=3 taken=0");
+      assertThat(kv.get(prefix + "hour").expiresAfter().orElseThrow())
+          .isBetween(Duration.ofMinutes(55), Duration.ofHours(1));
+      assertThat(kv.get(prefix + "permanent").expiresAfter()).isEmpty();
+    }
+  }
+
+  @Test
+  void linesWorkAsPeopleSaveThemAndAnInterruptedUndoIsFinished(@TempDir Path saved)
+      throws IOException {
+    put("a", "1", "b", "2");
+    kv.put((prefix + "c").getBytes(UTF_8), new byte[] {(byte) 0xff});
+    beginDamage();
+    put("a", "x", "b", "x", "c", "x", "a", "y");
+    List<String> lines = new ArrayList<>(damage().lines().toList());
+    assertThat(undo(lines.get(1)).out()).isEqualTo("1 key restored\n");
+
+    Collections.reverse(lines);
+    lines.add(lines.get(0));
+    lines.replaceAll(line -> line.replaceFirst("\\{(\"key\":\".*?\"),(.*)}", "{$2, $1}"));
+    String text = "\uFEFF" + String.join("\r\n\r\n", lines);
+    Path file = Files.write(saved.resolve("utf-16"), text.substring(1).getBytes(UTF_16));
+
+    assertThat(run(new byte[0], "undo", file.toString(), "--dry-run").out()).startsWith("2 keys");
+    assertThat(undo(text).out()).isEqualTo("2 keys restored, 1 already as before\n");
+    assertThat(contents()).startsWith("a=1 b=2");
+    assertThat(kv.get(prefix + "c").value()).containsExactly(0xff);
+  }
+
+  @Test
+  void aDamagedLineOrAnotherEpochIsRejectedBeforeAnyWrite() {
+    put("a", "1", "b", "2");
+    beginDamage();
+    put("a", "0", "b", "0");
+    List<String> lines = damage().lines().toList();
+    String second = lines.get(1);
+
+    Map.of(
+            second.substring(0, second.length() - 9),
+            "truncated",
+            second.replace(",\"previousValue\":\"2\"", ""),
+            "previousValue",
+            second.replace("previousValue", "previousValues"),
+            "unknown field",
+            second.replace("\"put\"", "\"delete\""),
+            "the type is delete",
+            second.replaceFirst("\"epoch\":\"\\d+", "\"epoch\":\"7"),
+            "the epoch is 7",
+            "{\"key\":\"a\",\"value\":\"1\"}",
+            "kv history --json")
+        .forEach(
+            (line, message) -> {
+              Run run = undo(lines.get(0) + "\n" + line);
+              assertThat(run.exitCode()).isEqualTo(2);
+              assertThat(run.err()).contains("line 2", message, "Nothing was changed");
+            });
+    assertThat(undo(second.replaceFirst("\"epoch\":\"\\d+", "\"epoch\":\"7")).err())
+        .contains("another cluster", "their epoch is 7");
+    assertThat(contents()).isEqualTo("a=0 b=0");
+  }
+
+  @Test
+  void aRangeDeletionOfManyGroupsAndTheLargestValueAreUndone() {
+    for (int i = 0; i < 2000; i++) {
+      var unused = kv.async().put(prefix + i, "v" + i);
+    }
+    kv.put(prefix + "k".repeat(4000), "\u0001".repeat(1 << 20));
+    String before = contents();
+    beginDamage();
+    kv.deleteRange(KeyRange.prefix(prefix));
+
+    assertThat(undo(damage()).out()).isEqualTo("2001 keys restored\n");
+    assertThat(contents().equals(before)).isTrue();
+  }
+
+  @Test
+  void aSecondBackupOfTheDirectoryIsRejected() {
+    Run second = run(new byte[0], "backup", "--continuous", directory.toString());
+
+    assertThat(second.exitCode()).isEqualTo(7);
+    assertThat(second.err()).contains("in use by another continuous backup");
+  }
+}

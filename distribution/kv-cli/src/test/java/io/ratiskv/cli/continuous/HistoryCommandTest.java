@@ -1,0 +1,163 @@
+package io.ratiskv.cli.continuous;
+
+import static io.ratiskv.cli.continuous.Recording.BILLING;
+import static io.ratiskv.cli.continuous.Recording.SHOP;
+import static io.ratiskv.cli.continuous.Recording.delete;
+import static io.ratiskv.cli.continuous.Recording.put;
+import static io.ratiskv.cli.continuous.Recording.transaction;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.cli.Run;
+import io.ratiskv.protocol.v1.Operation;
+import io.ratiskv.statemachine.LongSteps;
+import io.ratiskv.statemachine.core.map.KeyRange;
+import io.ratiskv.testing.Slow;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class HistoryCommandTest {
+  private Recording cluster;
+
+  @TempDir Path directory;
+
+  @BeforeEach
+  void start() throws IOException {
+    cluster = new Recording(directory);
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    cluster.close();
+  }
+
+  private List<String> versions(String... options) {
+    Run run = cluster.kv("history", options);
+    assertThat(run.exitCode()).as(run.err()).isZero();
+    return run.out().lines().map(line -> line.substring(0, line.indexOf(' '))).toList();
+  }
+
+  @Test
+  void eachChangeShowsItsVersionTimeAuthorAndValues() throws IOException {
+    cluster.write(put("users/17", "anna", 60_000), put("brief", "x", 1));
+    cluster.entry(cluster.batch(BILLING, delete("users/17")));
+
+    assertThat(cluster.kv("history").out().lines())
+        .containsExactly(
+            "1  2026-05-04T12:00:01.000Z  client/shop  put  users/17  \"anna\"  (new)  session 1",
+            "2  2026-05-04T12:00:02.000Z  client/shop  put  brief  \"x\"  (new)  session 1",
+            "3  2026-05-04T12:00:03.000Z  -  expire  brief  (was \"x\")",
+            "4  2026-05-04T12:00:03.000Z  client/billing  delete  users/17  (was \"anna\")  session 2");
+    assertThat(cluster.kv("history", "--since", "4", "--json").out())
+        .isEqualTo(
+            """
+            {"key":"users/17","version":4,"type":"delete","time":"2026-05-04T12:00:03.000Z",\
+            "principal":"client/billing","session":2,"previousVersion":1,"previousValue":"anna",\
+            "previousExpiresAfterMillis":58000,"epoch":"42"}
+            """);
+  }
+
+  @Test
+  void bothPointsAreInclusiveAndAPrefixOrAnAuthorSelects() throws IOException {
+    cluster.entry(
+        cluster.batch(SHOP, put("a/1", "1"), put("b", "2")),
+        cluster.batch(BILLING, put("a/1", "3")));
+    cluster.fullBackup();
+    cluster.write(put("a/2", "4"), put("b", "5"));
+
+    assertThat(versions("--since", "2", "--until", "4")).containsExactly("2", "3", "4");
+    assertThat(versions("--until", "1")).containsExactly("1");
+    String time = "2026-05-04T14:00:02+02:00";
+    assertThat(versions("--since", time, "--until", time)).containsExactly("4");
+    assertThat(versions("--since", "4", "--until", "2030-01-01T00:00Z")).containsExactly("4", "5");
+    assertThat(versions("a/")).containsExactly("1", "3", "4");
+    assertThat(versions("--by", "client/billing")).containsExactly("3");
+    assertThat(versions("a/", "--by", "1")).containsExactly("1", "4");
+    assertThat(cluster.kv("history", "--since", "7").err()).contains("point is version 6 (");
+    assertThat(cluster.kv("history", "--since", "3", "--until", "2").exitCode()).isEqualTo(2);
+  }
+
+  @Test
+  void aTransactionHasOneLineForEachKeyThatItLeavesChanged() throws IOException {
+    cluster.write(
+        put("a", "old"),
+        transaction(put("a", "1"), put("gone", "1"), put("a", "2"), delete("gone")));
+
+    assertThat(cluster.kv("history", "--since", "2").out())
+        .hasLineCount(1)
+        .contains("a  \"2\"  (was \"old\")");
+  }
+
+  @Test
+  void noByteOfAKeyOrValueReachesTheTerminalAsAControlCharacter() throws IOException {
+    cluster.write(
+        put("a\u001b[2J\n", "\"\u009b\u202e\u007f"),
+        Recording.operation(Operation.Kind.PUT, "b")
+            .setValue(ByteString.copyFrom(new byte[] {(byte) 0xff, 0}))
+            .build());
+
+    assertThat(cluster.kv("history").out())
+        .matches("([ -~]*\n){2}")
+        .contains("a\\x1b[2J\\x0a  \"\\\"\\xc2\\x9b", "\"\\xff\\x00\"");
+    assertThat(cluster.kv("history", "--json").out())
+        .matches("([ -~]*\n){2}")
+        .contains("\"valueBase64\":\"/wA=\"");
+  }
+
+  @Test
+  void aGapIsAnErrorButTheChangesAroundItArePrinted() throws IOException {
+    cluster.write(put("a", "1"));
+    cluster.copies = false;
+    cluster.write(put("a", "2"));
+    cluster.fullBackup();
+    cluster.copies = true;
+    cluster.write(put("a", "3"));
+
+    Run run = cluster.kv("history");
+    assertThat(run.exitCode()).isEqualTo(7);
+    assertThat(run.out()).hasLineCount(2).contains("\"3\"  (was \"2\")");
+    assertThat(run.err()).contains("incomplete", "gap after entry 2");
+    assertThat(versions("--since", "3")).containsExactly("3");
+    assertThat(versions("--until", "1")).containsExactly("1");
+  }
+
+  @Test
+  @Slow
+  void aReplayThatOutgrowsItsHeapMovesToDiskAndMissesNoChange(@TempDir Path scratch)
+      throws IOException {
+    List<String> expected = new ArrayList<>();
+    String filler = "x".repeat(1 << 19);
+    for (int i = 0; i < 200; i++) {
+      cluster.write(put("key" + i % 150, i + filler));
+      expected.add(i + " replaced " + (i < 150 ? "" : i - 150));
+    }
+    cluster.fullBackup();
+    BackupDirectory files = BackupDirectory.list(directory);
+    ReplayState.Storage small = new ReplayState.Storage(1 << 20, scratch);
+    List<String> found = new ArrayList<>();
+
+    new History(
+            files,
+            KeyRange.ALL,
+            null,
+            null,
+            change -> {
+              var previous = change.previous();
+              String old = previous == null ? "" : previous.toByteString().toStringUtf8();
+              String now = change.value().toByteString().toStringUtf8();
+              found.add((now + " replaced " + old).replace(filler, ""));
+            })
+        .run(small, LongSteps.logged());
+
+    assertThat(found).isEqualTo(expected);
+    Inventory.Range all = Inventory.of(files, LongSteps.logged()).ranges().get(0);
+    assertThat(Rehearsal.run(files, all, small, LongSteps.logged())).isEqualTo(1);
+    assertThat(scratch).isEmptyDirectory();
+  }
+}
