@@ -18,7 +18,8 @@ class BackupHoldIT {
   @EnumSource(names = {"MEMORY", "ROCKSDB"})
   void aServerKeepsItsLogForABackupThatIsBehindAndPurgesWhatItHasCopied(Engines engine)
       throws Exception {
-    KvCluster cluster = KvCluster.of(1, new SnapshotPolicy(4 << 10, -1), 8 << 10).withEngines(engine);
+    KvCluster cluster =
+        KvCluster.of(1, new SnapshotPolicy(4 << 10, -1), 8 << 10).withEngines(engine);
     cluster.start();
     try {
       String server = cluster.endpoint(cluster.leader());
@@ -33,7 +34,9 @@ class BackupHoldIT {
         }
 
         ReadLogReply held = read(log, first);
-        assertThat((long) held.getEntriesCount()).isEqualTo(held.getAppliedIndex() - first + 1).isPositive();
+        assertThat((long) held.getEntriesCount())
+            .isEqualTo(held.getAppliedIndex() - first + 1)
+            .isPositive();
 
         Eventually.eventually(
             "the copied entries are purged",

@@ -1,13 +1,12 @@
 package io.ratiskv.it.chaos;
 
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.cli.continuous.BackupDirectory;
 import io.ratiskv.cli.continuous.ContinuousBackup;
+import io.ratiskv.cli.continuous.Inventory;
 import io.ratiskv.cli.continuous.Rehearsal;
 import io.ratiskv.cli.continuous.ReplayState;
-import io.ratiskv.cli.continuous.Inventory;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.LongSteps;
@@ -15,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicLong;
@@ -72,10 +72,12 @@ final class ChaosBackup implements AutoCloseable {
     ReplayState.Storage memory = new ReplayState.Storage(Long.MAX_VALUE, directory);
     int reproduced = 0;
     for (Inventory.Range range : inventory.ranges()) {
-      reproduced += Rehearsal.run(BackupDirectory.list(directory), range, memory, LongSteps.logged());
+      reproduced +=
+          Rehearsal.run(BackupDirectory.list(directory), range, memory, LongSteps.logged());
     }
     // A full backup that finished at the last moment can be ahead of the log.
-    List<Inventory.Range> withLog = inventory.ranges().stream().filter(range -> !range.first().equals(range.last())).toList();
+    List<Inventory.Range> withLog =
+        inventory.ranges().stream().filter(range -> !range.first().equals(range.last())).toList();
     assertThat(allowsGaps || withLog.size() == 1).as("%s", withLog).isTrue();
     assertThat(reproduced).isPositive();
     LOG.info("the continuous backup reproduced {} full backups", reproduced);

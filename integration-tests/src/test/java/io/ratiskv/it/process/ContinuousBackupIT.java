@@ -54,7 +54,10 @@ class ContinuousBackupIT {
     List<String> command =
         KvProgram.command(KvProgram.classPath(), FeatureLevel.NEWEST, List.of(backupCommand()));
     Process process =
-        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile()).start();
+        new ProcessBuilder(command)
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
     backups.add(process);
     Eventually.eventually(text, () -> assertThat(Files.readString(output)).contains(text));
     return process;
@@ -98,7 +101,9 @@ class ContinuousBackupIT {
       Eventually.eventually(
           "the backup has the last write",
           () ->
-              assertThat(KvProgram.run("export", "last", "--backup", directory, "--before", end).exitCode())
+              assertThat(
+                      KvProgram.run("export", "last", "--backup", directory, "--before", end)
+                          .exitCode())
                   .isZero());
       loseAllServersAndRestore();
       try (KvClient restored = servers.client().build()) {

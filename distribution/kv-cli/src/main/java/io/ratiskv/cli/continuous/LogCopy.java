@@ -63,7 +63,8 @@ final class LogCopy implements Closeable {
 
   private boolean reachesEnd(FullBackup backup) throws IOException {
     BackupDirectory now = BackupDirectory.list(directory.path());
-    Inventory inventory = Inventory.of(now, List.of(backup), now.logsFrom(backup.index() + 1), null);
+    Inventory inventory =
+        Inventory.of(now, List.of(backup), now.logsFrom(backup.index() + 1), null);
     return inventory.ranges().stream().anyMatch(range -> range.last().index() >= nextIndex - 1);
   }
 

@@ -42,7 +42,8 @@ public final class PointException extends IOException {
     }
     List<String> sentences = new ArrayList<>(List.of(problem));
     sentences.addAll(
-        inventory.faults(before == null ? 0 : before.index(), after == null ? index : after.index()));
+        inventory.faults(
+            before == null ? 0 : before.index(), after == null ? index : after.index()));
     List<String> points =
         Stream.of(before, after)
             .filter(bound -> bound != null)
