@@ -51,6 +51,9 @@ final class KeptLease implements Lease, Releasable<Transaction> {
   /** Whether the lease was opened, and neither its release nor a warning has followed. */
   private final AtomicBoolean needsRelease = new AtomicBoolean();
 
+  /** The next scheduled renewal. Scheduled and cancelled outside the monitor, as both may wait. */
+  private volatile Future<?> renewal = CompletableFuture.completedFuture(null);
+
   /** Guarded by {@code this}, as are the fields below. */
   private State state = State.UNOPENED;
 
@@ -59,9 +62,6 @@ final class KeptLease implements Lease, Releasable<Transaction> {
 
   /** The earliest time at which the servers may expire the lease. */
   private long endNanos;
-
-  /** The next scheduled renewal. */
-  private Future<?> renewal = CompletableFuture.completedFuture(null);
 
   /** Whether a close request was sent, or none is needed because the lease was never opened. */
   private boolean isCloseSent;
@@ -122,8 +122,9 @@ final class KeptLease implements Lease, Releasable<Transaction> {
       state = State.HELD;
       needsRelease.set(true);
       opening = null;
-      extended(sentNanos);
+      extend(sentNanos);
     }
+    renewAfter(sentNanos);
     calls.engine().onReset(onClusterReset);
     calls.engine().onClose(onClientClose);
   }
@@ -154,8 +155,8 @@ final class KeptLease implements Lease, Releasable<Transaction> {
       }
       state = State.CLOSED;
       isCloseSent = true;
-      renewal.cancel(false);
     }
+    renewal.cancel(false);
     calls.engine().unregister(onClientClose);
     calls.engine().unregister(onClusterReset);
     // This may be a network thread, which must not run the application's dependent actions.
@@ -163,15 +164,23 @@ final class KeptLease implements Lease, Releasable<Transaction> {
   }
 
   /** Extends the deadline from the time at which a successful open or renewal was first sent. */
-  private synchronized void extended(long sentNanos) {
+  private synchronized void extend(long sentNanos) {
     endNanos = sentNanos + ttl.toNanos() - ttl.toNanos() / 100;
+  }
+
+  private void renewAfter(long sentNanos) {
     renewAt(sentNanos + ttl.toNanos() / RENEWALS_PER_TTL);
   }
 
-  private synchronized void renewAt(long nanos) {
-    if (state == State.HELD) {
-      renewal = calls.engine().runAt(nanos, this::renew);
+  private void renewAt(long nanos) {
+    renewal = calls.engine().runAt(nanos, this::renew);
+    if (isClosed()) {
+      renewal.cancel(false);
     }
+  }
+
+  private synchronized boolean isClosed() {
+    return state == State.CLOSED;
   }
 
   /** Renews the lease if it is still held, and otherwise reports it as lost. */
@@ -196,7 +205,8 @@ final class KeptLease implements Lease, Releasable<Transaction> {
     if (failure instanceof LeaseEndedException || !isHeld()) {
       lose();
     } else if (sentNanos != null) {
-      extended(sentNanos);
+      extend(sentNanos);
+      renewAfter(sentNanos);
     } else {
       renewAt(System.nanoTime() + ttl.toNanos() / RETRIES_PER_TTL);
     }
@@ -210,8 +220,8 @@ final class KeptLease implements Lease, Releasable<Transaction> {
         return;
       }
       state = State.LOST;
-      renewal.cancel(false);
     }
+    renewal.cancel(false);
     calls.inBackground(() -> lost.complete(null));
   }
 
@@ -275,11 +285,11 @@ final class KeptLease implements Lease, Releasable<Transaction> {
       isCloseSent |= state == State.UNOPENED && !mayBeOpening();
       if (isHeld() || state == State.UNOPENED) {
         state = State.CLOSED;
-        renewal.cancel(false);
       }
       isLost = state == State.LOST;
       isKnownClosed = isCloseSent;
     }
+    renewal.cancel(false);
     if (isKnownClosed) {
       lost.cancel(false);
       return Optional.empty();

@@ -4,15 +4,19 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.Failure.Kind;
+import io.ratiskv.internal.CriticalThreads;
 import io.ratiskv.internal.MustStartInTime;
+import io.ratiskv.internal.Signal;
 import io.ratiskv.protocol.v1.WatchRequest;
 import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -33,13 +37,20 @@ public final class Mirror implements AutoCloseable {
   private final KeyRange range;
   private final List<Runnable> actions = new CopyOnWriteArrayList<>();
   private final List<Runnable> signals = new CopyOnWriteArrayList<>();
+
+  /** Keeps actions and signals from being added while an update relies on their absence. */
+  private final ReentrantLock registration = new ReentrantLock();
+
   private final Executor callbacks;
+  private final Executor background;
   private final long timeoutNanos;
   private final OpenWatch watch;
 
   /** The mirrored entries. This map is also the lock for itself and the fields below. */
   private final NavigableMap<ByteString, Entry> entries =
       new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+
+  private final Signal progress = new Signal();
 
   /** The version that the entries reflect; -1 before the initial state. */
   private long version = -1;
@@ -58,6 +69,7 @@ public final class Mirror implements AutoCloseable {
   Mirror(Calls calls, KeyRange range, long firstNanos) {
     this.range = range;
     this.callbacks = calls.engine()::execute;
+    this.background = calls::inBackground;
     this.timeoutNanos = calls.timeoutNanos();
     this.watch =
         OpenWatch.begin(
@@ -69,15 +81,22 @@ public final class Mirror implements AutoCloseable {
   }
 
   /**
-   * Runs an update. Without change actions it runs no application code, so it bypasses the callback
-   * executor. The lock prevents an action from being added in the meantime.
+   * Runs an update. Without change actions it bypasses the callback executor. It stays on a network
+   * thread only if it runs no application code at all.
    */
   private void update(Runnable task) {
-    synchronized (actions) {
+    registration.lock();
+    try {
       if (actions.isEmpty()) {
-        task.run();
+        if (signals.isEmpty() || !CriticalThreads.isCurrent()) {
+          task.run();
+        } else {
+          background.execute(() -> update(task));
+        }
         return;
       }
+    } finally {
+      registration.unlock();
     }
     callbacks.execute(task);
   }
@@ -107,8 +126,8 @@ public final class Mirror implements AutoCloseable {
       throw new IllegalArgumentException(
           "the key is not in the range of the mirror: " + bytes.toStringUtf8());
     }
+    awaitState();
     synchronized (entries) {
-      awaitState();
       return GetResult.of(entries.get(bytes));
     }
   }
@@ -120,16 +139,16 @@ public final class Mirror implements AutoCloseable {
 
   /** Returns a consistent view of all entries, in key order. */
   public List<Entry> entries() {
+    awaitState();
     synchronized (entries) {
-      awaitState();
       return List.copyOf(entries.values());
     }
   }
 
   /** Returns the version up to which the mirror reflects every write. */
   public long version() {
+    awaitState();
     synchronized (entries) {
-      awaitState();
       return version;
     }
   }
@@ -177,21 +196,23 @@ public final class Mirror implements AutoCloseable {
   /** Waits for a condition, which is evaluated under the lock. Returns false on timeout. */
   private boolean await(BooleanSupplier condition, long nanos) {
     long end = System.nanoTime() + nanos;
-    synchronized (entries) {
-      checkOpen();
-      while (!condition.getAsBoolean()) {
-        long left = end - System.nanoTime();
-        if (left <= 0) {
+    while (true) {
+      CountDownLatch change;
+      synchronized (entries) {
+        checkOpen();
+        if (condition.getAsBoolean()) {
+          return true;
+        }
+        change = progress.next();
+      }
+      long left = end - System.nanoTime();
+      try {
+        if (left <= 0 || !change.await(left, TimeUnit.NANOSECONDS)) {
           return false;
         }
-        try {
-          TimeUnit.NANOSECONDS.timedWait(entries, left);
-        } catch (InterruptedException e) {
-          throw KvException.interrupted("mirror", e);
-        }
-        checkOpen();
+      } catch (InterruptedException e) {
+        throw KvException.interrupted("mirror", e);
       }
-      return true;
     }
   }
 
@@ -208,21 +229,28 @@ public final class Mirror implements AutoCloseable {
    * and the mirror waits for them. If an action throws, the mirror is closed.
    */
   public void onChange(Runnable action) {
-    synchronized (actions) {
-      actions.add(requireNonNull(action, "action"));
-    }
+    register(actions, requireNonNull(action, "action"));
   }
 
   /**
    * Submits an action to an executor after each change, and after the initial state if it has not
    * arrived yet. Unlike with {@link #onChange(Runnable)}, the mirror does not wait for the action
-   * and does not depend on the callback executor. The executor is called on a network thread: it
-   * must not block, and if it throws, the mirror is closed.
+   * and does not depend on the callback executor. The mirror does wait while it calls the executor,
+   * and is closed if the executor throws.
    */
   public void onChange(Runnable action, Executor executor) {
     requireNonNull(action, "action");
     requireNonNull(executor, "executor");
-    signals.add(() -> executor.execute(action));
+    register(signals, () -> executor.execute(action));
+  }
+
+  private void register(List<Runnable> list, Runnable action) {
+    registration.lock();
+    try {
+      list.add(action);
+    } finally {
+      registration.unlock();
+    }
   }
 
   /** Closes the mirror. */
@@ -261,7 +289,7 @@ public final class Mirror implements AutoCloseable {
     public void reached(long next) {
       synchronized (entries) {
         version = next;
-        entries.notifyAll();
+        progress.wakeAll();
       }
       if (isNew) {
         isNew = false;
@@ -270,7 +298,7 @@ public final class Mirror implements AutoCloseable {
       }
       synchronized (entries) {
         notifiedVersion = next;
-        entries.notifyAll();
+        progress.wakeAll();
       }
     }
 
@@ -282,7 +310,7 @@ public final class Mirror implements AutoCloseable {
       }
       synchronized (entries) {
         end = why;
-        entries.notifyAll();
+        progress.wakeAll();
       }
     }
   }

@@ -2,13 +2,14 @@ package io.ratiskv.client;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The future of a range deletion, which sends one request after another until no key is left. */
 final class RangeDeletion extends CompletableFuture<Long> {
   private final Supplier<KvFuture<WriteCalls.PartDeleted>> send;
-  private final Object lock = new Object();
+  private final ReentrantLock lock = new ReentrantLock();
 
   /** The latest request. Guarded by {@link #lock}, as is the next field. */
   private @Nullable Future<?> current;
@@ -28,12 +29,15 @@ final class RangeDeletion extends CompletableFuture<Long> {
 
   private void next(long before) {
     KvFuture<WriteCalls.PartDeleted> request;
-    synchronized (lock) {
+    lock.lock();
+    try {
       if (isStopped || isDone()) {
         return;
       }
       request = send.get();
       current = request;
+    } finally {
+      lock.unlock();
     }
     var unused =
         request.whenComplete(
@@ -52,9 +56,12 @@ final class RangeDeletion extends CompletableFuture<Long> {
   @Override
   public boolean cancel(boolean mayInterruptIfRunning) {
     Future<?> request;
-    synchronized (lock) {
+    lock.lock();
+    try {
       isStopped = true;
       request = current;
+    } finally {
+      lock.unlock();
     }
     if (request != null && !isDone()) {
       request.cancel(false);

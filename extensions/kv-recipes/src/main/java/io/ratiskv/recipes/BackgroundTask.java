@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -24,10 +25,12 @@ final class BackgroundTask {
   private static final ClientLog LOG = ClientLog.of(BackgroundTask.class);
   private static final long RETRY_SECONDS = 1;
   private static final long LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long EXIT_NANOS = 50_000;
 
   private final String name;
   private final Step step;
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
+  private final CompletableFuture<Void> finished = new CompletableFuture<>();
   private final Thread thread;
 
   /** When an outage was last logged. Used only by the thread. */
@@ -89,20 +92,22 @@ final class BackgroundTask {
     if (mayInterrupt.getAsBoolean()) {
       thread.interrupt();
     }
-    boolean interrupted = false;
+    // Thread.join would wait inside a monitor.
     while (thread.isAlive()) {
-      try {
-        thread.join();
-      } catch (InterruptedException e) {
-        interrupted = true;
-      }
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
+      finished.join();
+      LockSupport.parkNanos(this, EXIT_NANOS);
     }
   }
 
   private void run() {
+    try {
+      repeatStep();
+    } finally {
+      finished.complete(null);
+    }
+  }
+
+  private void repeatStep() {
     while (!closed.isDone()) {
       try {
         step.run();

@@ -6,9 +6,11 @@ import io.ratiskv.client.Entry;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.RefusedException;
 import io.ratiskv.internal.MustStartInTime;
+import io.ratiskv.internal.Signal;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +35,7 @@ final class FreeJobs implements BackgroundWatchListener, MustStartInTime {
   /** Whether the map has tracked every free job since the watch started. */
   private boolean isComplete = true;
 
+  private final Signal progress = new Signal();
   private long emptyAtVersion;
   private boolean hasStarted;
   private @Nullable KvException end;
@@ -49,29 +52,41 @@ final class FreeJobs implements BackgroundWatchListener, MustStartInTime {
    * @return false at the deadline, or if the watch ended and a new one is needed
    * @throws KvException if the watch could not be started
    */
-  synchronized boolean await(Deadline deadline, long holdBackNanos) throws InterruptedException {
+  boolean await(Deadline deadline, long holdBackNanos) throws InterruptedException {
     long idleUntil = System.nanoTime();
-    while (end == null) {
-      boolean isIdle = free.isEmpty() && !isUncertain;
-      long held = holdBackNanos / Math.max(1, free.size()) - (System.nanoTime() - idleUntil);
-      if (!isIdle && (held <= 0 || deadline.isOver())) {
-        isComplete &= !isUncertain;
-        isUncertain = false;
-        return true;
+    while (true) {
+      boolean isIdle;
+      long held;
+      CountDownLatch change;
+      synchronized (this) {
+        if (end != null) {
+          throwIfNotStarted(end);
+          return false;
+        }
+        isIdle = free.isEmpty() && !isUncertain;
+        held = holdBackNanos / Math.max(1, free.size()) - (System.nanoTime() - idleUntil);
+        if (!isIdle && (held <= 0 || deadline.isOver())) {
+          isComplete &= !isUncertain;
+          isUncertain = false;
+          return true;
+        }
+        change = progress.next();
       }
       if (deadline.isOver()) {
         return false;
       }
       long left = deadline.leftNanos();
-      TimeUnit.NANOSECONDS.timedWait(this, isIdle ? left : Math.min(left, held));
+      var unused = change.await(isIdle ? left : Math.min(left, held), TimeUnit.NANOSECONDS);
       idleUntil = isIdle ? System.nanoTime() : idleUntil;
     }
+  }
+
+  private void throwIfNotStarted(KvException why) {
     // A refusal only means that the servers no longer have the history since the watch position.
-    if (!hasStarted && !(end instanceof RefusedException)) {
-      end.fillInStackTrace();
-      throw end;
+    if (!hasStarted && !(why instanceof RefusedException)) {
+      why.fillInStackTrace();
+      throw why;
     }
-    return false;
   }
 
   /** Returns the version at which the newest of the free jobs became free; 0 if there is none. */
@@ -120,12 +135,12 @@ final class FreeJobs implements BackgroundWatchListener, MustStartInTime {
     isUncertain |= hasGap;
     hasGap = false;
     hasStarted = true;
-    notifyAll();
+    progress.wakeAll();
   }
 
   @Override
   public synchronized void ended(KvException why) {
     end = why;
-    notifyAll();
+    progress.wakeAll();
   }
 }

@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +38,10 @@ final class LocalWaiters {
   /** The common prefix of these waiters' keys. */
   private final String keyPrefix;
 
-  /** All waiters by key. Guarded by this object, as is everything below. */
+  /** Not a monitor, because starting or closing the watch waits for the client's lock. */
+  private final ReentrantLock lock = new ReentrantLock();
+
+  /** All waiters by key. Guarded by the lock, as is everything below. */
   private final Map<String, Waiter> byKey = new HashMap<>();
 
   /** The waiters that expect a handover signal, by the version of their queue key. */
@@ -57,11 +61,14 @@ final class LocalWaiters {
     Id id = new Id(kv, places.prefix(), permits);
     while (true) {
       LocalWaiters waiters = ACTIVE.computeIfAbsent(id, absent -> new LocalWaiters(id, places));
-      synchronized (waiters) {
+      waiters.lock.lock();
+      try {
         // The last waiter may have left in the meantime.
         if (ACTIVE.get(id) == waiters) {
           return waiters.add();
         }
+      } finally {
+        waiters.lock.unlock();
       }
     }
   }
@@ -107,7 +114,8 @@ final class LocalWaiters {
 
     /** Ensures that the watch reports every change after the given check of the queue position. */
     void expectSignal(long placeVersion, TransactionResult check) {
-      synchronized (LocalWaiters.this) {
+      lock.lock();
+      try {
         token = placeVersion;
         checkedVersion = check.version();
         hasLostWatch = false;
@@ -115,26 +123,37 @@ final class LocalWaiters {
         if (changes == null || changes.afterVersion > checkedVersion) {
           watch(check);
         }
+      } finally {
+        lock.unlock();
       }
     }
 
     boolean isSignaled() {
-      synchronized (LocalWaiters.this) {
+      lock.lock();
+      try {
         return isSignaled;
+      } finally {
+        lock.unlock();
       }
     }
 
     /** Returns whether the handover was signaled, or the last position check may be stale. */
     boolean hasNews() {
-      synchronized (LocalWaiters.this) {
+      lock.lock();
+      try {
         return isSignaled || hasLostWatch || changedVersion > checkedVersion;
+      } finally {
+        lock.unlock();
       }
     }
 
     /** Returns whether this is the client's oldest waiter for the lock. */
     boolean isOldest() {
-      synchronized (LocalWaiters.this) {
+      lock.lock();
+      try {
         return byAge.lowerKey(token) == null;
+      } finally {
+        lock.unlock();
       }
     }
 
@@ -149,7 +168,8 @@ final class LocalWaiters {
 
     @Override
     public void close() {
-      synchronized (LocalWaiters.this) {
+      lock.lock();
+      try {
         byKey.remove(key);
         if (byAge.remove(token, this) && !byAge.isEmpty()) {
           byAge.firstEntry().getValue().wake();
@@ -158,6 +178,8 @@ final class LocalWaiters {
           ACTIVE.remove(id, LocalWaiters.this);
           watch(null);
         }
+      } finally {
+        lock.unlock();
       }
     }
   }
@@ -177,7 +199,8 @@ final class LocalWaiters {
 
     @Override
     public void changed(List<Change> all) {
-      synchronized (LocalWaiters.this) {
+      lock.lock();
+      try {
         for (Change change : all) {
           String key = change.keyAsString();
           boolean isSignal = key.endsWith(TurnQueue.SIGNAL);
@@ -191,12 +214,15 @@ final class LocalWaiters {
             }
           }
         }
+      } finally {
+        lock.unlock();
       }
     }
 
     @Override
     public void ended(KvException why) {
-      synchronized (LocalWaiters.this) {
+      lock.lock();
+      try {
         if (changes == this) {
           changes = null;
           for (Waiter waiter : byAge.values()) {
@@ -204,6 +230,8 @@ final class LocalWaiters {
             waiter.wake();
           }
         }
+      } finally {
+        lock.unlock();
       }
     }
   }

@@ -1,5 +1,6 @@
 package io.ratiskv.client.internal.net;
 
+import io.ratiskv.internal.CriticalThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -11,6 +12,7 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
@@ -36,6 +38,7 @@ public final class NetworkThreads {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   private static final long HELPER_IDLE_SECONDS = 1;
+  private static final long POLL_NANOS = 200_000;
 
   private static final ThreadFactory FACTORY = new DefaultThreadFactory("kv-net", true);
 
@@ -143,7 +146,7 @@ public final class NetworkThreads {
   }
 
   private static synchronized Thread newThread(Runnable task) {
-    Thread thread = FACTORY.newThread(task);
+    Thread thread = FACTORY.newThread(CriticalThreads.marking(task));
     resources.threads.removeIf(each -> each.getState() == Thread.State.TERMINATED);
     resources.threads.add(thread);
     return thread;
@@ -218,15 +221,12 @@ public final class NetworkThreads {
 
   /** Waits for stopping threads to exit, until the {@code nanoTime} {@code end} at the latest. */
   public static void awaitExit(List<Thread> ending, long end) {
-    try {
-      for (Thread thread : ending) {
-        long left = TimeUnit.NANOSECONDS.toMillis(end - System.nanoTime());
-        if (left > 0) {
-          thread.join(left);
-        }
+    Thread caller = Thread.currentThread();
+    for (Thread thread : ending) {
+      // Thread.join would wait inside a monitor.
+      while (thread.isAlive() && end - System.nanoTime() > 0 && !caller.isInterrupted()) {
+        LockSupport.parkNanos(thread, POLL_NANOS);
       }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
     }
   }
 }

@@ -1,8 +1,10 @@
 package io.ratiskv.client.internal.stream;
 
 import io.ratiskv.client.internal.Failure;
+import io.ratiskv.internal.Signal;
 import io.ratiskv.protocol.Limits;
 import java.util.ArrayDeque;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -32,6 +34,7 @@ public abstract class ReplyBuffer<A extends MessageLite> {
   /** Guarded by {@code this}, as are the fields below. */
   private final ArrayDeque<Page<A>> pages = new ArrayDeque<>();
 
+  private final Signal arrival = new Signal();
   private long waitingBytes;
   private boolean over;
 
@@ -69,14 +72,14 @@ public abstract class ReplyBuffer<A extends MessageLite> {
   final void add(A reply, Runnable consumed) {
     pages.add(new Page<>(reply, consumed));
     waitingBytes += sizeOf(reply);
-    notifyAll();
+    arrival.wakeAll();
   }
 
   /** Records that no further reply will arrive; {@code why} is null if the call has succeeded. */
   final void end(@Nullable Failure why) {
     over = true;
     failure = why == null ? failure : why;
-    notifyAll();
+    arrival.wakeAll();
   }
 
   /** Discards the replies, so that the caller gets a failure instead. */
@@ -139,10 +142,8 @@ public abstract class ReplyBuffer<A extends MessageLite> {
 
   /** Waits for the next reply. Returns null if the call has completed or failed. */
   public final @Nullable A take() throws InterruptedException {
-    synchronized (this) {
-      while (pages.isEmpty() && !over) {
-        wait();
-      }
+    for (CountDownLatch change = nextChange(); change != null; change = nextChange()) {
+      change.await();
     }
     return poll();
   }
@@ -150,14 +151,18 @@ public abstract class ReplyBuffer<A extends MessageLite> {
   /** Like {@link #take()}, but also returns null after this time. */
   public final @Nullable A take(long nanos) throws InterruptedException {
     long start = System.nanoTime();
-    synchronized (this) {
-      long left = nanos;
-      while (pages.isEmpty() && !over && left > 0) {
-        TimeUnit.NANOSECONDS.timedWait(this, left);
-        left = nanos - (System.nanoTime() - start);
+    for (CountDownLatch change = nextChange(); change != null; change = nextChange()) {
+      long left = nanos - (System.nanoTime() - start);
+      if (left <= 0 || !change.await(left, TimeUnit.NANOSECONDS)) {
+        break;
       }
     }
     return poll();
+  }
+
+  /** Returns what the caller must wait for; null if there is a reply or the call is over. */
+  private synchronized @Nullable CountDownLatch nextChange() {
+    return pages.isEmpty() && !over ? arrival.next() : null;
   }
 
   /** Returns why the call failed, once all buffered replies are taken; otherwise null. */
