@@ -145,9 +145,28 @@ class LockCommandTest {
   }
 
   @Test
+  void aReleaseThatIsGivenUpPrintsAWarning(TestCluster cluster) throws Exception {
+    List<String> arguments =
+        new ArrayList<>(
+            List.of(lock("10m", "touch started; until [ -e stop ]; do sleep 0.1; done")));
+    arguments.add(1, "--timeout=5s");
+    CompletableFuture<Run> running =
+        CompletableFuture.supplyAsync(
+            () -> Run.kv(environment(cluster), new byte[0], arguments.toArray(String[]::new)));
+    awaitFile("started");
+    cluster.kill("n1");
+    cluster.kill("n2");
+    Files.createFile(directory.resolve("stop"));
+    Run run = running.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    assertThat(run.exitCode()).isZero();
+    assertThat(run.err()).contains("the release of the lock a is unconfirmed");
+  }
+
+  @Test
   void aCommandGetsArgumentsThatAreNotUtf8(TestCluster cluster) {
     Run run = Run.kv(environment(cluster), new byte[0], "lock", "a", "--", "test", "caf\uFFFD");
     assertThat(run.exitCode()).isZero();
+    assertThat(run.err()).isEmpty();
   }
 
   @Test

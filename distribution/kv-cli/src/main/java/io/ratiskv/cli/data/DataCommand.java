@@ -4,6 +4,7 @@ import io.ratiskv.cli.connection.ClientOptions;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.client.CallListener;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import java.io.IOException;
@@ -138,12 +139,25 @@ public abstract class DataCommand implements Callable<Integer> {
 
     private List<?> settings = List.of();
     private @Nullable KvClient client;
+    private volatile @Nullable CallListener listener;
+
+    /** Sets or removes a listener for the calls of the clients. */
+    void listen(@Nullable CallListener next) {
+      listener = next;
+    }
+
+    private void ended(CallListener.Kind kind, CallListener.End end, long nanos) {
+      CallListener present = listener;
+      if (present != null) {
+        present.ended(kind, end, nanos);
+      }
+    }
 
     /** Returns the cached client if the settings are unchanged; otherwise replaces it. */
     KvClient connect(ClientOptions options) {
       if (client == null || !settings.equals(options.settings())) {
         close();
-        client = options.builder(TIMEOUT).build();
+        client = options.builder(TIMEOUT).callListener(this::ended).build();
         settings = options.settings();
       }
       return client;

@@ -7,6 +7,7 @@ import io.ratiskv.cli.console.DurationConverter;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.SignalHook;
 import io.ratiskv.cli.console.StandardOutput;
+import io.ratiskv.client.CallListener;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.recipes.KvLock;
 import java.io.IOException;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -103,6 +105,9 @@ public final class LockCommand extends DataCommand {
   /** Set when a signal arrives. Written while holding the monitor of {@code this}. */
   private volatile boolean isShuttingDown;
 
+  /** Whether the lock was acquired, and neither its release nor a warning has followed. */
+  private final AtomicBoolean needsRelease = new AtomicBoolean();
+
   /** Exempts all arguments from the UTF-8 check, because the child command may accept any bytes. */
   @Override
   List<String> texts() {
@@ -119,14 +124,38 @@ public final class LockCommand extends DataCommand {
         shell.note("not run: another process holds the lock " + name);
         return ExitCode.CONDITION_FAILED.number();
       }
+      needsRelease.set(true);
+      clients.listen(this::callEnded);
       try (KvLock.Held held = acquired.get()) {
         int exitCode = runWith(held);
         // After a signal this blocks, and the hook releases the lock instead.
         hook.remove();
         return exitCode;
+      } finally {
+        warnUnlessReleased();
+        clients.listen(null);
       }
     } finally {
       hook.remove();
+    }
+  }
+
+  /** Notes the release, which is the only write besides renewals while the lock is held. */
+  private void callEnded(CallListener.Kind kind, CallListener.End end, long nanos) {
+    boolean isRelease =
+        kind == CallListener.Kind.TRANSACTION || kind == CallListener.Kind.CLOSE_LEASE;
+    if (isRelease && end == CallListener.End.DONE) {
+      needsRelease.set(false);
+    }
+  }
+
+  /** Prints what the library only logs, because client commands have no log. */
+  private void warnUnlessReleased() {
+    if (needsRelease.getAndSet(false)) {
+      shell.note(
+          "warning: the release of the lock "
+              + name
+              + " is unconfirmed, so the lock may stay taken until its --ttl has passed");
     }
   }
 
@@ -172,6 +201,7 @@ public final class LockCommand extends DataCommand {
       last.end();
     }
     kv.close();
+    warnUnlessReleased();
   }
 
   /**
