@@ -7,11 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.client.internal.leader.Tuning;
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.Operation;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -124,6 +128,34 @@ class CloseTest {
       closing.interrupt();
     }
     await().until(() -> !closing.isAlive());
+  }
+
+  @Test
+  void closeDoesNotWaitAgainForAReleaseThatWasGivenUp() {
+    Duration brief = Duration.ofMillis(200);
+    AsyncKvClient client =
+        Harness.scripted(transport)
+            .tuning(Tuning.of(brief, brief, brief, brief, brief))
+            .timeout(Duration.ofHours(1))
+            .closeTimeout(brief)
+            .buildAsync();
+    KvFuture<?> release = client.commit(new Transaction().delete("lock"));
+    release.awaitRelease(Duration.ofHours(1));
+    // A close that has no time left never waits for the client's lock to be signalled.
+    AtomicBoolean hasWaited = new AtomicBoolean();
+    Thread closing = new Thread(client::close);
+    closing.start();
+
+    await()
+        .pollInterval(Duration.ofMillis(1))
+        .until(
+            () -> {
+              hasWaited.compareAndSet(false, LockSupport.getBlocker(closing) instanceof Condition);
+              return !closing.isAlive();
+            });
+
+    assertThat(hasWaited).isFalse();
+    failure(release, ClientClosedException.class);
   }
 
   /** Returns a client whose recipes have stopped waiting for a release that is still pending. */

@@ -20,6 +20,11 @@ final class CloseWait {
     this.endNanos = System.nanoTime() + timeoutNanos;
   }
 
+  /** Counts time that was spent before the close against its timeout. */
+  void deduct(long nanos) {
+    endNanos -= nanos;
+  }
+
   void shorten() {
     long soon = System.nanoTime() + BRIEF_NANOS;
     endNanos = soon - endNanos < 0 ? soon : endNanos;

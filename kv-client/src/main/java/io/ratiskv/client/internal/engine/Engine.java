@@ -221,6 +221,7 @@ public final class Engine implements Connection.Owner {
   public boolean mayAwaitRelease(PendingCall<?> release) {
     lock.lock();
     try {
+      release.isRelease = true;
       return leader.route() != null
           || releaseWait.hasTimeLeft(release.timeoutNanos(), System.nanoTime());
     } finally {
@@ -392,6 +393,9 @@ public final class Engine implements Connection.Owner {
           closing = true;
           // Like scans, stale gets do not delay the close.
           calls.fail(call -> call.isStale() ? CLOSED : null, leader.connection());
+          if (calls.areOnlyForReleases()) {
+            wait.deduct(releaseWait.waitedNanos(now));
+          }
         });
     closeTasks.forEach(Runnable::run);
     if (wait.until(() -> closed || checkDrained())) {

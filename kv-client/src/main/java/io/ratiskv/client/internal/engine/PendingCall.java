@@ -32,6 +32,9 @@ public abstract sealed class PendingCall<A> permits PendingRead, PendingResolve,
 
   private boolean settled;
 
+  /** Whether the call is a release for which a recipe has waited. */
+  boolean isRelease;
+
   /** Written when the call is settled and read when its future is completed, as is the failure. */
   private @Nullable A response;
 

@@ -99,9 +99,16 @@ final class PendingCalls {
 
   /** Returns whether each unsettled call only renews or releases a lease. */
   boolean areOnlyForLeases() {
-    return calls.stream()
-        .allMatch(
-            call -> call.isSettled() || (call instanceof PendingWrite write && write.isForLease()));
+    return calls.stream().allMatch(PendingCalls::isSettledOrForLease);
+  }
+
+  /** Like {@link #areOnlyForLeases}, but includes the transactions with which recipes release. */
+  boolean areOnlyForReleases() {
+    return calls.stream().allMatch(call -> call.isRelease || isSettledOrForLease(call));
+  }
+
+  private static boolean isSettledOrForLease(PendingCall<?> call) {
+    return call.isSettled() || (call instanceof PendingWrite write && write.isForLease());
   }
 
   /** Returns when the next backoff or pacing delay ends, or {@code moment} if that is earlier. */

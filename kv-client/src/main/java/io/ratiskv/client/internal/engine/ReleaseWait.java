@@ -5,7 +5,7 @@ import io.ratiskv.client.internal.leader.Tuning;
 /**
  * The time for which the recipes of a client wait for their releases during an outage. Releases
  * that follow each other share one timeout, so that a shutdown does not take a timeout per lock.
- * Guarded by the engine's lock.
+ * The client's close counts that time too. Guarded by the engine's lock.
  */
 final class ReleaseWait {
   /** The longest wait in periods of {@link Tuning#silenceNanos}: a minute. */
@@ -18,6 +18,7 @@ final class ReleaseWait {
   private boolean hasBegun;
   private long beganNanos;
   private long askedNanos;
+  private long askedTimeoutNanos;
 
   ReleaseWait(Tuning tuning, boolean isBrief) {
     maxNanos = (isBrief ? BRIEF_SILENCES : MAX_SILENCES) * tuning.silenceNanos();
@@ -30,12 +31,22 @@ final class ReleaseWait {
   /** Returns whether a release with this timeout may keep waiting for a leader. */
   boolean hasTimeLeft(long timeoutNanos, long now) {
     long limit = Math.min(timeoutNanos, maxNanos);
-    // A release that comes much later in a long outage belongs to no earlier shutdown.
-    if (!hasBegun || (now - askedNanos) / 2 > timeoutNanos) {
+    if (!continuesWait(timeoutNanos, now)) {
       hasBegun = true;
       beganNanos = now;
     }
     askedNanos = now;
+    askedTimeoutNanos = timeoutNanos;
     return now - beganNanos < limit;
+  }
+
+  /** Returns how long releases have just waited in the current outage. */
+  long waitedNanos(long now) {
+    return continuesWait(askedTimeoutNanos, now) ? askedNanos - beganNanos : 0;
+  }
+
+  /** A release that comes much later in a long outage belongs to no earlier shutdown. */
+  private boolean continuesWait(long timeoutNanos, long now) {
+    return hasBegun && (now - askedNanos) / 2 <= timeoutNanos;
   }
 }

@@ -27,6 +27,15 @@ class ReleaseWaitTest {
   }
 
   @Test
+  void aCloseCountsOnlyARecentWaitOfTheSameOutage() {
+    secondsWaited(10);
+    assertThat(wait.waitedNanos(SECONDS.toNanos(second))).isEqualTo(SECONDS.toNanos(10));
+    assertThat(wait.waitedNanos(SECONDS.toNanos(second + 21))).isZero();
+    wait.leaderReached();
+    assertThat(wait.waitedNanos(SECONDS.toNanos(second))).isZero();
+  }
+
+  @Test
   void aMuchLaterReleaseHasItsOwnTimeout() {
     assertThat(secondsWaited(10)).isEqualTo(10);
     second += 21;
