@@ -92,7 +92,8 @@ public final class KvClientBuilder {
    * Sets how long {@code close} waits for pending calls. Default: 5 s.
    *
    * <p>Without a leader, the recipes of a client together wait for one {@link #timeout}, up to a
-   * minute, to release their locks and jobs. A close timeout below the default cuts that to 4 s.
+   * minute, to release their locks and jobs. A close timeout below the default cuts that to 4 s. If
+   * only releases are pending, that wait counts against the close timeout.
    */
   public KvClientBuilder closeTimeout(Duration timeout) {
     closeTimeoutNanos = positiveNanos(timeout, "closeTimeout");
@@ -144,8 +145,8 @@ public final class KvClientBuilder {
 
   /**
    * Sets the executor that completes futures and runs listeners. Default: daemon threads of the
-   * library, which also run the tasks that this executor rejects. Do not use an executor that runs
-   * tasks on the calling thread: a slow callback would delay all calls of the client.
+   * library, which also run the tasks that this executor rejects, or would run on one of the
+   * library's network or timer threads. Those threads call {@code execute}, which must not block.
    *
    * <p>By default, all clients of an application complete their futures on one small pool. If
    * callbacks block all its threads, other futures complete about 40 ms late, and additional

@@ -10,43 +10,74 @@ import org.slf4j.LoggerFactory;
  * System.Logger}. On the module path these libraries are automatic modules, which cannot require
  * SLF4J, so it is resolved only if the application uses it too.
  *
+ * <p>An appender may block. So a line is queued for another thread if it comes from a {@linkplain
+ * CriticalThreads critical thread}, or from the client's internal packages, whose code may hold the
+ * client's lock. Any other line is written by its caller, with that thread's context.
+ *
  * <p>As in SLF4J, each <code>{}</code> in a message is replaced by an argument, and an extra last
  * argument is the exception. Thread-safe.
  */
 public final class ClientLog {
   private interface Destination {
+    boolean isEnabled(Level level);
+
     void log(Level level, String message, @Nullable Object[] arguments);
   }
 
-  private final Destination destination;
+  private static final LogQueue QUEUE =
+      new LogQueue(
+          count ->
+              of(ClientLog.class)
+                  .warn(
+                      "The client has dropped {} log lines, because logging was too slow", count));
 
-  private ClientLog(Destination destination) {
+  private final Destination destination;
+  private final boolean mayHoldLock;
+
+  private ClientLog(Class<?> owner, Destination destination) {
     this.destination = destination;
+    this.mayHoldLock = owner.getName().contains(".client.internal.");
   }
 
   /** Returns the logger that is named after the class. */
   public static ClientLog of(Class<?> owner) {
     try {
-      return new ClientLog(new Slf4j(owner));
+      return new ClientLog(owner, new Slf4j(owner));
     } catch (NoClassDefFoundError e) {
-      return new ClientLog(new Platform(System.getLogger(owner.getName())));
+      return new ClientLog(owner, new Platform(System.getLogger(owner.getName())));
     }
   }
 
+  /** Waits for the queued lines, until the {@code nanoTime} {@code end} at the latest. */
+  public static void flush(long end) {
+    QUEUE.flush(end);
+  }
+
   public void debug(String message, @Nullable Object... arguments) {
-    destination.log(Level.DEBUG, message, arguments);
+    log(Level.DEBUG, message, arguments);
   }
 
   public void info(String message, @Nullable Object... arguments) {
-    destination.log(Level.INFO, message, arguments);
+    log(Level.INFO, message, arguments);
   }
 
   public void warn(String message, @Nullable Object... arguments) {
-    destination.log(Level.WARNING, message, arguments);
+    log(Level.WARNING, message, arguments);
   }
 
   public void error(String message, @Nullable Object... arguments) {
-    destination.log(Level.ERROR, message, arguments);
+    log(Level.ERROR, message, arguments);
+  }
+
+  private void log(Level level, String message, @Nullable Object[] arguments) {
+    if (!destination.isEnabled(level)) {
+      return;
+    }
+    if (mayHoldLock || CriticalThreads.isCurrent()) {
+      QUEUE.add(() -> destination.log(level, message, arguments));
+    } else {
+      destination.log(level, message, arguments);
+    }
   }
 
   private static final class Slf4j implements Destination {
@@ -54,6 +85,16 @@ public final class ClientLog {
 
     Slf4j(Class<?> owner) {
       logger = LoggerFactory.getLogger(owner);
+    }
+
+    @Override
+    public boolean isEnabled(Level level) {
+      return switch (level) {
+        case ERROR -> logger.isErrorEnabled();
+        case WARNING -> logger.isWarnEnabled();
+        case INFO -> logger.isInfoEnabled();
+        default -> logger.isDebugEnabled();
+      };
     }
 
     @Override
@@ -69,10 +110,12 @@ public final class ClientLog {
 
   private record Platform(System.Logger logger) implements Destination {
     @Override
+    public boolean isEnabled(Level level) {
+      return logger.isLoggable(level);
+    }
+
+    @Override
     public void log(Level level, String message, @Nullable Object[] arguments) {
-      if (!logger.isLoggable(level)) {
-        return;
-      }
       String[] parts = message.split("\\{}", arguments.length + 1);
       StringBuilder text = new StringBuilder(parts[0]);
       for (int i = 1; i < parts.length; i++) {

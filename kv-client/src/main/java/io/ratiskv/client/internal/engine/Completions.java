@@ -1,6 +1,7 @@
 package io.ratiskv.client.internal.engine;
 
 import io.ratiskv.client.internal.Failure;
+import io.ratiskv.internal.ClientLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -298,11 +299,16 @@ public final class Completions {
   }
 
   /**
-   * Runs a task on the callback executor; on the client's threads if it needs them or is rejected.
+   * Runs a task on the callback executor. It runs on the client's threads instead if it needs them,
+   * if the executor rejects it, or if the executor would run it on a network or timer thread.
    */
   void execute(Runnable task) {
     try {
-      (task instanceof ClientThreads.Task ? threads : executor).execute(task);
+      if (shared != null || task instanceof ClientThreads.Task) {
+        threads.execute(task);
+      } else {
+        executor.execute(() -> threads.runOffCriticalThreads(task));
+      }
     } catch (RuntimeException e) {
       // The user's executor was shut down or is full; the futures must complete anyway.
       threads.execute(task);
@@ -334,6 +340,7 @@ public final class Completions {
     isFinished = true;
     deliveries.forEach(delivery -> delivery.finish(end));
     threads.close(end);
+    ClientLog.flush(end);
   }
 
   /** Completes the futures of a group of calls. Several threads may run it and share the work. */

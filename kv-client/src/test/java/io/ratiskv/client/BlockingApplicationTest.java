@@ -1,0 +1,137 @@
+package io.ratiskv.client;
+
+import static io.ratiskv.client.Harness.failure;
+import static io.ratiskv.client.Harness.result;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
+
+/** Tests that code of the application that blocks holds up no network or timer thread. */
+@Timeout(60)
+class BlockingApplicationTest {
+  private final Logger logger = (Logger) LoggerFactory.getLogger("io.ratiskv.client");
+  private final CompletableFuture<Void> isLogging = new CompletableFuture<>();
+  private final CompletableFuture<Void> mayLog = new CompletableFuture<>();
+
+  private final AppenderBase<ILoggingEvent> blocking =
+      new AppenderBase<>() {
+        @Override
+        protected void append(ILoggingEvent event) {
+          isLogging.complete(null);
+          mayLog.join();
+        }
+      };
+
+  @AfterEach
+  void unblock() {
+    mayLog.complete(null);
+    logger.detachAppender(blocking);
+  }
+
+  private void assertCallsTimeOutWhileLogging(AsyncKvClient client) {
+    try {
+      result(isLogging);
+      failure(client.get("k"), DeadlineExceededException.class);
+    } finally {
+      mayLog.complete(null);
+    }
+  }
+
+  private KvClientBuilder withBlockingAppender() {
+    blocking.start();
+    logger.addAppender(blocking);
+    return Harness.scripted(new ScriptedTransport()).timeout(Duration.ofMillis(10));
+  }
+
+  @Test
+  void aCallTimesOutWhileTheWarningAboutAWatchIsStuckInTheAppender() {
+    try (AsyncKvClient client = withBlockingAppender().buildAsync()) {
+      client.watch(KeyRange.all(), new Listener(() -> {}));
+
+      assertCallsTimeOutWhileLogging(client);
+    }
+  }
+
+  @Test
+  void aCallTimesOutWhileTheWarningAboutAReleaseIsStuckInTheAppender() {
+    try (AsyncKvClient client =
+        withBlockingAppender().timeout(Duration.ofMillis(200)).buildAsync()) {
+      KeptLease lease = new KeptLease(client.calls(), Duration.ofHours(1), System::nanoTime);
+      lease.opened(System.nanoTime());
+      var unused = CompletableFuture.runAsync(lease::closeSoon);
+
+      assertCallsTimeOutWhileLogging(client);
+    }
+  }
+
+  @Test
+  void aCallbackCanCallTheClientEvenIfItsExecutorRunsTasksOnTheCallingThread() {
+    CompletableFuture<Void> hasCallback = new CompletableFuture<>();
+    try (FakeCluster cluster = new FakeCluster(1);
+        KvClient client =
+            KvClient.builder()
+                .endpoints(cluster.endpoints())
+                .tuning(Harness.LONG_TIMEOUTS)
+                .callbackExecutor(
+                    task -> {
+                      hasCallback.join();
+                      task.run();
+                    })
+                .build()) {
+      CompletableFuture<String> read =
+          client.async().put("k", "v").thenApply(put -> client.get("k").valueAsString());
+      hasCallback.complete(null);
+
+      assertThat(result(read)).isEqualTo("v");
+    }
+  }
+
+  @Test
+  void aListenerLeavesASharedThreadEvenIfItsExecutorRunsTasksOnTheCallingThread() {
+    assertLeavesSharedThread(
+        (client, action) -> client.watch(KeyRange.all(), new Listener(action)));
+  }
+
+  @Test
+  void aMirrorsActionLeavesASharedThreadEvenIfItsExecutorRunsTasksOnTheCallingThread() {
+    assertLeavesSharedThread(
+        (client, action) -> client.mirror(KeyRange.all()).onChange(action, Runnable::run));
+  }
+
+  private static void assertLeavesSharedThread(BiConsumer<AsyncKvClient, Runnable> subscribe) {
+    ScriptedTransport transport = new ScriptedTransport();
+    try (AsyncKvClient client =
+        Harness.scripted(transport).callbackExecutor(Runnable::run).buildAsync()) {
+      CompletableFuture<String> thread = new CompletableFuture<>();
+      subscribe.accept(client, () -> thread.complete(Thread.currentThread().getName()));
+      var server = transport.acceptWatch();
+      Runnable reply = () -> server.reply(WatchTest.changes(6, "a"));
+      var unused = client.calls().engine().runAt(System.nanoTime(), reply);
+
+      assertThat(result(thread)).isEqualTo("ratiskv-callback");
+    }
+  }
+
+  private record Listener(Runnable onChange) implements WatchListener {
+    @Override
+    public void state(List<Entry> entries) {}
+
+    @Override
+    public void changed(List<Change> changes) {
+      onChange.run();
+    }
+
+    @Override
+    public void ended(KvException why) {}
+  }
+}
