@@ -90,6 +90,21 @@ class SharedThreadsTest {
   }
 
   @Test
+  void aCallbackHasTheClassLoaderOfItsApplicationWhicheverThreadSubmitsIt() {
+    ClassLoader first = Thread.currentThread().getContextClassLoader();
+    ClassLoader second = new ClassLoader(first) {};
+    Thread.currentThread().setContextClassLoader(second);
+    AsyncKvClient client;
+    try {
+      client = open(builder());
+    } finally {
+      Thread.currentThread().setContextClassLoader(first);
+    }
+
+    assertThat(threadOf(client.callbackExecutor()).getContextClassLoader()).isSameAs(second);
+  }
+
+  @Test
   void anExecutorThatBlocksItsClientsTimerDelaysNoOtherClient() {
     Executor full =
         task -> {

@@ -1,6 +1,7 @@
 package io.ratiskv.client.internal.engine;
 
 import io.ratiskv.client.internal.net.NetworkThreads;
+import io.ratiskv.internal.CriticalThreads;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,11 +30,14 @@ final class SharedWorkers implements Executor {
   private static final String CALLBACK_THREAD = "ratiskv-callback";
 
   /**
-   * The threads of the open clients, by context class loader. A thread inherits that loader, and
-   * must not keep it after its application is undeployed. Guarded by this class.
+   * The threads of the open clients, by context class loader. A thread has that loader, and must
+   * not keep it after its application is undeployed. Guarded by this class.
    */
   private static final Map<@Nullable ClassLoader, SharedWorkers> OPEN = new HashMap<>();
 
+  private final @Nullable ClassLoader loader = Thread.currentThread().getContextClassLoader();
+  private final Pauses pauses = new Pauses(System::nanoTime, System::currentTimeMillis);
+  private final AtomicBoolean detectsPauses = new AtomicBoolean();
   private final Set<Thread> threads = ConcurrentHashMap.newKeySet();
 
   /** Has fewer threads than cores, so under load a response rarely has to wake one. */
@@ -84,10 +89,32 @@ final class SharedWorkers implements Executor {
     String name = "ratiskv-client-" + (timers.size() + 1);
     ScheduledThreadPoolExecutor timer =
         new ScheduledThreadPoolExecutor(
-            1, task -> newThread(task, name), new ThreadPoolExecutor.DiscardPolicy());
+            1,
+            task -> newThread(CriticalThreads.marking(task), name),
+            new ThreadPoolExecutor.DiscardPolicy());
     timer.setRemoveOnCancelPolicy(true);
     timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     return timer;
+  }
+
+  /**
+   * Returns the {@linkplain Pauses#totalNanos sum of the process's pauses}. The first call starts
+   * one periodic task for all clients. The caller must have a {@linkplain #nextTimer timer}.
+   */
+  long pausedNanos() {
+    if (!detectsPauses.get() && !detectsPauses.getAndSet(true)) {
+      ScheduledExecutorService timer;
+      synchronized (SharedWorkers.class) {
+        timer = timers.get(0);
+      }
+      var unused =
+          timer.scheduleWithFixedDelay(
+              pauses::totalNanos,
+              Pauses.INTERVAL_NANOS,
+              Pauses.INTERVAL_NANOS,
+              TimeUnit.NANOSECONDS);
+    }
+    return pauses.totalNanos();
   }
 
   private Thread newThread(Runnable task, String name) {
@@ -98,6 +125,7 @@ final class SharedWorkers implements Executor {
     threads.removeIf(each -> each.getState() == Thread.State.TERMINATED);
     thread.setName(name);
     thread.setDaemon(true);
+    thread.setContextClassLoader(loader);
     threads.add(thread);
     return thread;
   }

@@ -14,12 +14,9 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.OpenSession;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.SessionOpened;
-import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,11 +25,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Writes {
   private static final ClientLog LOG = ClientLog.of(Writes.class);
-  private static final SecureRandom RANDOM = new SecureRandom();
 
   /** A client session. It numbers the batches, so that the servers can deduplicate retries. */
   private static final class Session {
-    private final ByteString nonce;
+    private final SessionNonce nonce;
 
     /** The batches without a response, in sequence order. */
     private final ArrayDeque<WriteBatch> inFlight = new ArrayDeque<>();
@@ -47,7 +43,7 @@ final class Writes {
 
     /**
      * Whether the servers have confirmed the session, and it has not been idle across a reconnect
-     * since.
+     * or a pause of the process since.
      */
     private boolean isConfirmed;
 
@@ -60,10 +56,8 @@ final class Writes {
     /** Whether the application may resolve a write of this session. Written by any thread. */
     private final AtomicBoolean isResolvable = new AtomicBoolean();
 
-    Session() {
-      byte[] random = new byte[Limits.NONCE_BYTES];
-      RANDOM.nextBytes(random);
-      nonce = UnsafeByteOperations.unsafeWrap(random);
+    Session(SessionNonce nonce) {
+      this.nonce = nonce;
     }
 
     long firstUnanswered() {
@@ -77,13 +71,20 @@ final class Writes {
   final Backoff backoff;
   private final Completions completions;
   private final Resolves resolves;
-  private Session session = new Session();
+  private final Tuning tuning;
+  private Session session;
 
   Writes(Completions completions, Resolves resolves, Tuning tuning) {
     this.completions = completions;
     this.resolves = resolves;
     this.backoff = new Backoff(tuning);
     this.watches = new StartingWatches(tuning);
+    this.tuning = tuning;
+    this.session = newSession();
+  }
+
+  private Session newSession() {
+    return new Session(new SessionNonce(completions.workers()::pausedNanos, tuning.silenceNanos()));
   }
 
   void add(PendingWrite write) {
@@ -134,6 +135,7 @@ final class Writes {
       String epochs = Resolves.epochs(session.epoch, to);
       abandon("the cluster was restored: session " + session.id + " is " + epochs, to);
     }
+    session.nonce.reconnected();
     // An idle session may have expired. Reopen it with the same nonce.
     session.isConfirmed &= !session.inFlight.isEmpty();
   }
@@ -143,6 +145,13 @@ final class Writes {
     if (backoff.isOn(now)) {
       return;
     }
+    if (session.nonce.mayBeShared() && session.inFlight.isEmpty()) {
+      // The old session is left to expire, because the process that was copied may still use it.
+      abandon("the process may have been copied", to);
+    }
+    boolean mayNumber = queue.isEmpty() || session.nonce.isExclusive();
+    // After a pause, reopening the session checks both the session and the stream.
+    session.isConfirmed &= mayNumber || !session.inFlight.isEmpty();
     if (!session.isConfirmed) {
       open(to, now);
       return;
@@ -156,7 +165,8 @@ final class Writes {
       }
     }
     long lastFree = watches.lastFreeTicket(deadlineNanos, now);
-    while (session.nextSequence - session.firstUnanswered() < Limits.SESSION_WINDOW
+    while (mayNumber
+        && session.nextSequence - session.firstUnanswered() < Limits.SESSION_WINDOW
         && queue.holdsUpTo(lastFree)
         && queue.isDue(session.inFlight.size(), oldestSentNanos(now), to.latencyNanos(), now)) {
       List<PendingWrite> writes = queue.take(write -> write.ticket() <= lastFree, now);
@@ -179,7 +189,7 @@ final class Writes {
 
   private void open(Connection to, long now) {
     if ((hasSession() || !queue.isEmpty()) && !to.awaits(session)) {
-      OpenSession open = OpenSession.newBuilder().setNonce(session.nonce).build();
+      OpenSession open = OpenSession.newBuilder().setNonce(session.nonce.send()).build();
       to.send(session, now, () -> ClientMessage.newBuilder().setOpen(open).build());
     }
   }
@@ -209,11 +219,12 @@ final class Writes {
   void opened(SessionOpened response, Connection by) {
     long id = response.getSession();
     boolean isLower = session.epoch == by.epoch() && Long.compareUnsigned(id, session.id) < 0;
-    if (!response.getNonce().equals(session.nonce) || (isLower && !by.awaits(session))) {
+    if (!session.nonce.is(response.getNonce()) || (isLower && !by.awaits(session))) {
       // Session IDs increase, so a lower ID is a delayed response for an earlier, closed session.
       return;
     }
     by.end(session);
+    session.nonce.answered();
     backoff.reset();
     if (isLower) {
       LOG.warn(
@@ -235,7 +246,7 @@ final class Writes {
   }
 
   void onOpenRefusal(Refusal refusal, Connection by, long now) {
-    if (!refusal.getNonce().equals(session.nonce)) {
+    if (!session.nonce.is(refusal.getNonce())) {
       return;
     }
     by.end(session);
@@ -352,7 +363,7 @@ final class Writes {
   private void abandon(String why, Connection on) {
     Failure failure = new Failure(Kind.SESSION_EXPIRED, why).asUnknown();
     Session last = session;
-    session = new Session();
+    session = newSession();
     on.end(last);
     for (WriteBatch batch : last.inFlight) {
       on.end(batch);

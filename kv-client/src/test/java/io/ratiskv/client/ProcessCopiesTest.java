@@ -1,0 +1,143 @@
+package io.ratiskv.client;
+
+import static io.ratiskv.client.Harness.result;
+import static io.ratiskv.client.Messages.applied;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.client.ScriptedTransport.Session;
+import io.ratiskv.protocol.v1.Batch;
+import java.lang.reflect.Field;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests the session of a client whose process was paused, and may therefore have been copied. */
+@Timeout(30)
+class ProcessCopiesTest {
+  private final ScriptedTransport transport = new ScriptedTransport();
+
+  /** With its own executor, the client shares its clocks with no other. */
+  private final AsyncKvClient client =
+      Harness.scripted(transport).callbackExecutor(Runnable::run).buildAsync();
+
+  private final AtomicLong aheadMillis = new AtomicLong();
+  private Session stream;
+  private ByteString nonce;
+
+  @BeforeEach
+  void writeOnce() throws ReflectiveOperationException {
+    Object owner = client.calls().engine();
+    for (String name : new String[] {"completions", "threads", "workers", "pauses"}) {
+      owner = field(owner, name).get(owner);
+    }
+    LongSupplier wallClock = () -> System.currentTimeMillis() + aheadMillis.get();
+    field(owner, "wallMillis").set(owner, wallClock);
+    KvFuture<PutResult> put = client.put("k", "before");
+    stream = transport.welcome();
+    nonce = open(9);
+    stream.reply(applied(stream.takeBatch(), 10));
+    result(put);
+  }
+
+  @AfterEach
+  void close() {
+    client.close();
+  }
+
+  private static Field field(Object owner, String name) throws NoSuchFieldException {
+    Field field = owner.getClass().getDeclaredField(name);
+    field.setAccessible(true);
+    return field;
+  }
+
+  private void pause() {
+    aheadMillis.addAndGet(Duration.ofHours(1).toMillis());
+  }
+
+  private void reconnect() {
+    stream.disconnect();
+    stream = transport.welcome();
+  }
+
+  private ByteString open(long session) {
+    ByteString sent = stream.takeOpen().getNonce();
+    stream.reply(Messages.opened(sent, session));
+    return sent;
+  }
+
+  private void assertAppliedAs(KvFuture<PutResult> put, long session, long sequence) {
+    Batch batch = stream.takeBatch();
+    assertThat(batch)
+        .extracting(Batch::getSession, Batch::getSequence)
+        .containsExactly(session, sequence);
+    stream.reply(applied(batch, 20));
+    assertThat(result(put).applied()).isTrue();
+  }
+
+  @Test
+  void aWriteAfterAPauseIsNotSentOnADeadConnectionAndGetsANewSession() {
+    pause();
+    KvFuture<PutResult> put = client.put("k", "after");
+    stream.takeOpen();
+    stream.assertNothingSent();
+    reconnect();
+
+    assertThat(open(10)).isNotEqualTo(nonce);
+    assertAppliedAs(put, 10, 1);
+  }
+
+  @Test
+  void anIdleCopyNeitherReopensNorClosesTheSessionOfItsOriginal() {
+    pause();
+    reconnect();
+    client.close();
+
+    stream.assertNothingSent();
+  }
+
+  @Test
+  void aPausedClientWhoseConnectionSurvivesKeepsItsSessionAlsoInALaterFailover() {
+    pause();
+    KvFuture<PutResult> put = client.put("k", "after");
+    assertThat(open(9)).isEqualTo(nonce);
+    assertAppliedAs(put, 9, 2);
+    assertAppliedAs(client.put("k", "without another check"), 9, 3);
+
+    reconnect();
+    assertThat(open(9)).isEqualTo(nonce);
+    assertAppliedAs(client.put("k", "after the failover"), 9, 4);
+  }
+
+  @Test
+  void aWriteThatWasInFlightIsResentInItsSessionAndLaterOnesGetANewSession() {
+    KvFuture<PutResult> inFlight = client.put("k", "in flight");
+    stream.takeBatch();
+    pause();
+    KvFuture<PutResult> later = client.put("k", "after");
+    stream.assertNothingSent();
+    reconnect();
+
+    assertAppliedAs(inFlight, 9, 2);
+    assertThat(open(10)).isNotEqualTo(nonce);
+    assertAppliedAs(later, 10, 1);
+  }
+
+  @Test
+  void aResponseFromBeforeASecondPauseDoesNotConfirmTheSession() {
+    pause();
+    KvFuture<PutResult> put = client.put("k", "after");
+    stream.takeOpen();
+    pause();
+    stream.reply(Messages.opened(nonce, 9));
+    stream.takeOpen();
+    reconnect();
+
+    assertThat(open(10)).isNotEqualTo(nonce);
+    assertAppliedAs(put, 10, 1);
+  }
+}
