@@ -43,23 +43,6 @@ class TransactReadViewIT {
   }
 
   @Test
-  void aGetInAReadViewSeesTheWritesThatWereCalledBeforeTheTransaction() {
-    changeAll();
-    for (int i = 1; i <= 200; i++) {
-      var unused = kv.async().put("late", i + " ".repeat(30_000));
-    }
-    String seen =
-        kv.transact(
-            tx -> {
-              tx.scan(KeyRange.prefix("a"));
-              changeAll();
-              tx.scan(KeyRange.prefix("b"));
-              return tx.get("late").valueAsString("").strip();
-            });
-    assertThat(seen).isEqualTo("200");
-  }
-
-  @Test
   void aClientCanUseMoreReadViewsInSequenceThanAtOnce() {
     changeAll();
     for (int i = 0; i < 17; i++) {

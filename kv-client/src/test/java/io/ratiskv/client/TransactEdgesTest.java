@@ -3,6 +3,7 @@ package io.ratiskv.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.ServerMessage;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AutoClose;
@@ -48,14 +50,14 @@ class TransactEdgesTest {
     return turn;
   }
 
-  @Test
-  void aGetAfterAScanSeesTheWritesThatWereCalledBeforeIt() {
+  /** Sends a write of "new" to key "a", which is applied only when a read waits for it. */
+  private void startSlowWrite() {
     kv.put("a", "old");
     List<ClientMessage> held = new CopyOnWriteArrayList<>();
+    AtomicBoolean isSent = new AtomicBoolean();
     cluster.rule(
         message -> {
-          // A write is applied only when a read waits for it.
-          if (message.hasBatch()) {
+          if (message.hasBatch() && !isSent.getAndSet(true)) {
             held.add(message);
             return List.of();
           } else if (message.getRead().getAfterSequence() == 0) {
@@ -68,6 +70,30 @@ class TransactEdgesTest {
           return replies;
         });
     var unused = kv.async().put("a", "new");
+    await().until(isSent::get);
+  }
+
+  @Test
+  void aReadViewIsOpenedOnlyAfterTheWritesThatWereCalledBeforeIt() {
+    try (KvClient rival = KvClient.builder().endpoints(cluster.endpoints()).build()) {
+      rival.put("other/key", "");
+      startSlowWrite();
+      run(
+          tx -> {
+            String value = tx.scan(KeyRange.prefix("a")).get(0).valueAsString();
+            tx.scan(KeyRange.prefix("other/"));
+            if (attempts == 1) {
+              rival.put("other/key", "");
+            }
+            tx.scan(KeyRange.prefix("last/"));
+            assertThat(value).isEqualTo("new");
+          });
+    }
+  }
+
+  @Test
+  void aGetAfterAScanSeesTheWritesThatWereCalledBeforeIt() {
+    startSlowWrite();
     run(
         tx -> {
           tx.scan(KeyRange.prefix("other/"));
