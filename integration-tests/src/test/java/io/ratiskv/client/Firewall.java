@@ -64,6 +64,11 @@ public final class Firewall implements Transport {
   }
 
   @Override
+  public void separateRelayed(boolean isSeparate) {
+    transport.separateRelayed(isSeparate);
+  }
+
+  @Override
   public void reset() {
     transport.reset();
   }

@@ -46,6 +46,9 @@ final class ScriptedTransport implements Transport {
 
   private volatile Session leader;
 
+  /** Whether the client keeps relayed scans and watches off the session's connection. */
+  volatile boolean separatesRelayed = true;
+
   @Override
   public Stream<ClientMessage> connect(Endpoint endpoint, Listener<ServerMessage> listener) {
     if (listener instanceof Connection connection) {
@@ -82,6 +85,11 @@ final class ScriptedTransport implements Transport {
     ServerEnd<WatchRequest, WatchReply> watch = new ServerEnd<>(endpoint, listener);
     watches.add(watch);
     return watch;
+  }
+
+  @Override
+  public void separateRelayed(boolean isSeparate) {
+    separatesRelayed = isSeparate;
   }
 
   @Override
@@ -178,6 +186,7 @@ final class ScriptedTransport implements Transport {
     private volatile boolean abandoned;
     private boolean alone;
     private volatile boolean isDuplex;
+    private volatile boolean isRetired;
 
     ServerEnd(Endpoint endpoint, Listener<A> listener) {
       this.endpoint = endpoint;
@@ -203,6 +212,21 @@ final class ScriptedTransport implements Transport {
     /** Returns whether the client has given up the stream's connection. */
     boolean isAbandoned() {
       return abandoned;
+    }
+
+    @Override
+    public void retireConnection() {
+      isRetired = true;
+    }
+
+    @Override
+    public boolean isOnRetiredConnection() {
+      return isRetired;
+    }
+
+    /** Sends the headers that precede the first message. */
+    void startReply() {
+      listener.onReplyStarted();
     }
 
     @Override

@@ -12,9 +12,11 @@ import io.ratiskv.client.internal.leader.ClientSettings;
 import io.ratiskv.client.internal.leader.Connection;
 import io.ratiskv.client.internal.leader.LeaderConnection;
 import io.ratiskv.client.internal.leader.Outage;
+import io.ratiskv.client.internal.leader.Route;
 import io.ratiskv.client.internal.leader.Tuning;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.protocol.v1.Code;
+import io.ratiskv.protocol.v1.Read;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.testing.Slow;
@@ -91,13 +93,41 @@ class StandbyTest implements Connection.Owner {
   @Test
   void aSilentLeaderCostsNoConnectionToAFollowerThatResponds() {
     answer(startAndMissAPing());
-    after(2);
+    assertThat(after(2)).as("a new leader is spared the handshakes").isEmpty();
     assertThat(session.isCancelled()).as("an announcement may come").isFalse();
 
     after(1.1);
 
     assertThat(session.isAbandoned()).isTrue();
     assertThat(standbys.values()).noneMatch(Session::isCancelled);
+    after(0.1).get(N2).reply(welcome(N2, N1, 1));
+    assertThat(after(0)).containsOnlyKeys(N2.relay());
+  }
+
+  @Test
+  void aSilentConnectionIsReplacedAfterTwoSecondsIfTheLeaderAnswersOnANewOne() {
+    Route before = startAndFallSilentForTwoSeconds();
+    Session probe = after(0.1).get(N1);
+    assertThat(session.isOnRetiredConnection()).isTrue();
+    assertThat(session.isCancelled()).as("the leader may only be slow").isFalse();
+
+    probe.reply(welcome(N1, N1, 1));
+    after(0).get(N1).reply(welcome(N1, N1, 1));
+
+    assertThat(session.isCancelled()).isTrue();
+    assertThat(leader.route()).as("the watches move too").isNotNull().isNotSameAs(before);
+    assertThat(standbys.values()).noneMatch(Session::isCancelled);
+  }
+
+  @Test
+  void aLeaderThatIgnoresANewConnectionTooIsReachedThroughARelayASecondLater() {
+    startAndFallSilentForTwoSeconds();
+    assertThat(after(0.1)).containsOnlyKeys(N1);
+    assertThat(after(0.8)).isEmpty();
+
+    after(0.2);
+
+    assertThat(session.isAbandoned()).isTrue();
     after(0.1).get(N2).reply(welcome(N2, N1, 1));
     assertThat(after(0)).containsOnlyKeys(N2.relay());
   }
@@ -150,11 +180,9 @@ class StandbyTest implements Connection.Owner {
   void aClientPingsEverySecondWhileAScanMayTimeOut() {
     start();
     hasWatch = true;
-    deadline = now;
+    deadline = now - TimeUnit.HOURS.toNanos(1);
 
-    after(0.9);
-
-    assertThat(session.takeRead().getKeysCount()).isOne();
+    assertPingsAfter(1);
   }
 
   @Slow
@@ -181,13 +209,22 @@ class StandbyTest implements Connection.Owner {
   }
 
   @Test
-  void aClientPingsRarelyIfFollowersAnnounceLeaders() {
+  void aClientWithALeasePingsRarelyIfFollowersAnnounceLeaders() {
     start();
     hasWatch = true;
 
-    after(0.9);
+    assertPingsAfter(4);
+  }
 
-    session.assertNothingSent();
+  @Test
+  void aClientWithOnlyAWatchPingsEverySecond() {
+    hasLease = false;
+    hasWatch = true;
+    start();
+    assertThat(standbys).containsOnlyKeys(N2, N3);
+    session.takeRead();
+
+    assertPingsAfter(1);
   }
 
   @Test
@@ -266,6 +303,33 @@ class StandbyTest implements Connection.Owner {
     return after(1);
   }
 
+  /** Returns the route of a session that has worked. The followers have confirmed its leader. */
+  private Route startAndFallSilentForTwoSeconds() {
+    start();
+    respond();
+    hasWatch = true;
+    after(30);
+    answer(after(1));
+    assertThat(after(1)).isEmpty();
+    return leader.route();
+  }
+
+  /** Checks the interval from the last response, which a connection times with the real clock. */
+  private void assertPingsAfter(double seconds) {
+    now = System.nanoTime();
+    respond();
+    after(seconds - 0.1);
+    session.assertNothingSent();
+
+    now = System.nanoTime();
+    after(seconds + 0.1);
+    assertThat(session.takeRead().getKeysCount()).isOne();
+  }
+
+  private void respond() {
+    session.reply(Messages.found(Read.getDefaultInstance(), 0, List.of()));
+  }
+
   private void answer(Map<Endpoint, Session> followers) {
     standbys = followers;
     followers.forEach((server, stream) -> stream.reply(welcome(server, N1, 1)));
@@ -284,7 +348,7 @@ class StandbyTest implements Connection.Owner {
   /** Runs a tick after this time, and returns the streams that the client has opened. */
   private Map<Endpoint, Session> after(double seconds) {
     now += (long) (seconds * 1e9);
-    leader.check(hasWatch, hasLease, deadline, now);
+    leader.check(hasWatch, hasLease, hasWatch, deadline, now);
     if (leader.connection() == null) {
       leader.connectIfDue(now);
     }

@@ -3,7 +3,6 @@ package io.ratiskv.client;
 import static io.ratiskv.client.WatchTest.RANGE;
 import static io.ratiskv.client.WatchTest.refusal;
 import static io.ratiskv.client.WatchTest.state;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.ScriptedTransport.ServerEnd;
@@ -12,7 +11,6 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
 import io.ratiskv.testing.Slow;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -70,23 +68,8 @@ class WatchEndTest {
   @Slow
   @Test
   void aStateThatExceedsTheHeapEndsItsWatchAndSparesTheApplication() throws Exception {
-    Process program =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx48m",
-                "-XX:+ExitOnOutOfMemoryError",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                EndlessState.class.getName())
-            .redirectErrorStream(true)
-            .start();
-    try {
-      assertThat(new String(program.getInputStream().readAllBytes(), UTF_8))
-          .contains("LimitExceededException", "does not fit into the heap", "raise -Xmx");
-    } finally {
-      program.destroyForcibly();
-    }
+    assertThat(SmallProgram.run(EndlessState.class, "-Xmx48m", "-XX:+ExitOnOutOfMemoryError"))
+        .contains("LimitExceededException", "does not fit into the heap", "raise -Xmx");
   }
 
   /** Sends a watch a state without an end, twice, and prints why the watch has ended. */

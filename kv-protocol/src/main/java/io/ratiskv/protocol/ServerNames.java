@@ -1,5 +1,6 @@
 package io.ratiskv.protocol;
 
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.UnknownHostException;
@@ -8,6 +9,7 @@ import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.apache.ratis.thirdparty.io.grpc.EquivalentAddressGroup;
 import org.apache.ratis.thirdparty.io.grpc.NameResolver;
@@ -24,6 +26,10 @@ import org.jspecify.annotations.Nullable;
  * through the JVM's HTTP proxy.
  */
 public final class ServerNames {
+  /** An optional argument of a channel, which orders the addresses of its host name. */
+  public static final NameResolver.Args.Key<UnaryOperator<List<InetSocketAddress>>> ORDER =
+      NameResolver.Args.Key.create("order");
+
   private static final String SCHEME = "ratiskv";
   private static final Pattern ENDPOINT = Pattern.compile(".+:\\d{1,5}");
 
@@ -95,12 +101,15 @@ public final class ServerNames {
     @Override
     public NameResolver newNameResolver(URI target, NameResolver.Args args) {
       Executor executor = Objects.requireNonNull(args.getOffloadExecutor(), "no executor");
-      return new Resolver(target.getPath().substring(1), executor, template.apply(args));
+      UnaryOperator<List<InetSocketAddress>> order =
+          Objects.requireNonNullElse(args.getArg(ORDER), UnaryOperator.identity());
+      return new Resolver(target.getPath().substring(1), order, executor, template.apply(args));
     }
   }
 
   private static final class Resolver extends NameResolver {
     private final String endpoint;
+    private final UnaryOperator<List<InetSocketAddress>> order;
     private final Executor executor;
     private final ResolutionResult result;
     private final AtomicBoolean isResolving = new AtomicBoolean();
@@ -111,8 +120,13 @@ public final class ServerNames {
      *
      * @param result the resolution result, apart from the addresses
      */
-    Resolver(String endpoint, Executor executor, ResolutionResult result) {
+    Resolver(
+        String endpoint,
+        UnaryOperator<List<InetSocketAddress>> order,
+        Executor executor,
+        ResolutionResult result) {
       this.endpoint = endpoint;
+      this.order = order;
       this.executor = executor;
       this.result = result;
     }
@@ -144,7 +158,9 @@ public final class ServerNames {
     private StatusOr<List<EquivalentAddressGroup>> find() {
       try {
         return StatusOr.fromValue(
-            HostNames.addresses(endpoint).stream().map(EquivalentAddressGroup::new).toList());
+            order.apply(HostNames.addresses(endpoint)).stream()
+                .map(EquivalentAddressGroup::new)
+                .toList());
       } catch (UnknownHostException e) {
         return StatusOr.fromStatus(Status.UNAVAILABLE.withDescription(e.getMessage()));
       }

@@ -21,7 +21,6 @@ import io.ratiskv.client.StaleReads;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.process.Tool;
 import io.ratiskv.protocol.FreePorts;
-import io.ratiskv.protocol.Limits;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
@@ -165,6 +164,27 @@ class NetworkFaultsIT {
     }
   }
 
+  /** The relay forwards only the complete value, so the client sees no transfer, only silence. */
+  @Test
+  void aLargeWatchedValueOnItsSlowWayToARelayArrivesAndCostsNoLease() {
+    String leader = servers.leader();
+    String relay = servers.listener(servers.follower()).toString();
+    try (KvClient writer = client().endpoints(servers.listener(leader).toString()).build();
+        KvClient kv =
+            Firewall.around(client(), null, other -> !other.equals(relay))
+                .endpoints(relay)
+                .build();
+        Lease lease = kv.lease(Duration.ofSeconds(10));
+        Mirror mirror = kv.mirror(KeyRange.prefix("large/"))) {
+      servers.clientProxy(leader).throttle(150_000);
+
+      writer.put("large/1", MEGABYTE);
+
+      Eventually.until("the mirror has the value", () -> mirror.get("large/1").found());
+      assertThat(lease.isHeld()).isTrue();
+    }
+  }
+
   private static void assertOutlastsItsTtl(Lease lease) {
     await().during(lease.ttl()).atMost(lease.ttl().multipliedBy(2)).until(lease::isHeld);
   }
@@ -203,10 +223,6 @@ class NetworkFaultsIT {
     try (TcpProxy follower = new TcpProxy(List.of(servers.listener(servers.follower())));
         TcpProxy balancer = new TcpProxy(List.of(leader, follower.endpoint(), leader));
         KvClient kv = client().endpoints(balancer.endpoint().toString()).build()) {
-      // These fill the session's connection.
-      for (int i = 0; i < Limits.MAX_STREAMS_PER_CONNECTION; i++) {
-        var unused = kv.mirror(KeyRange.prefix("quiet/"));
-      }
       Mirror mirror = kv.mirror(KeyRange.prefix("balanced/"));
       assertThat(follower.forget()).isOne();
 

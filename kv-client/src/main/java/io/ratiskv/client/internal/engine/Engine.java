@@ -285,10 +285,9 @@ public final class Engine implements Connection.Owner {
     completions.rescue();
     long start = System.nanoTime();
     streams.removeIf(stream -> stream.tick(start));
-    StreamCall.pingQuietest(streams, start);
     boolean hasTimeouts = streams.stream().anyMatch(StreamCall::hasTimeout);
-    boolean hasLeaseOrWatch =
-        !resetTasks.isEmpty() || streams.stream().anyMatch(WatchCall.class::isInstance);
+    boolean hasLease = !resetTasks.isEmpty();
+    boolean hasWatch = streams.stream().anyMatch(WatchCall.class::isInstance);
     step(
         now -> {
           calls.fail(
@@ -301,7 +300,7 @@ public final class Engine implements Connection.Owner {
           }
           stale.check(now);
           if (!closed) {
-            leader.check(!streams.isEmpty(), hasLeaseOrWatch, deadlineNanos(now), now);
+            leader.check(!streams.isEmpty(), hasLease, hasWatch, deadlineNanos(now), now);
           }
           if (completions.hasUndelivered() && !closed) {
             ticker.scheduleBy(now + tuning.sweepNanos());

@@ -6,6 +6,7 @@ import io.ratiskv.client.internal.net.Transport;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.RecentMinimum;
 import io.ratiskv.protocol.v1.ClientMessage;
+import io.ratiskv.protocol.v1.Leader;
 import io.ratiskv.protocol.v1.Read;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.Welcome;
@@ -51,6 +52,9 @@ public final class Connection implements Transport.Listener<ServerMessage> {
   private volatile long messageNanos;
   private volatile boolean isDisplaced;
 
+  /** Whether the server has sent more than its Welcome. */
+  private volatile boolean hasResponded;
+
   /** When bytes of a large message last moved, in either direction. */
   private volatile long transferNanos;
 
@@ -72,6 +76,7 @@ public final class Connection implements Transport.Listener<ServerMessage> {
   private long allowedNanos = Long.MAX_VALUE;
 
   private boolean ready;
+  private boolean isRetired;
   private @Nullable Endpoint advertised;
   private Welcome welcome = Welcome.getDefaultInstance();
 
@@ -117,8 +122,25 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     return isDisplaced && !isTransferring;
   }
 
+  /** Gives up a silent TCP connection, but keeps the session on it until a new one is open. */
+  void retire() {
+    stream.retireConnection();
+    isRetired = true;
+    isDisplaced = true;
+    isTransferring = false;
+  }
+
   boolean isRetired() {
-    return stream.isOnRetiredConnection();
+    return isRetired || stream.isOnRetiredConnection();
+  }
+
+  boolean hasResponded() {
+    return hasResponded;
+  }
+
+  /** Returns the leader that the server has named. */
+  Leader leader() {
+    return welcome.getLeader();
   }
 
   /** Returns the server's id; empty unless the connection is ready. */
@@ -239,6 +261,9 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     receivedNanos = System.nanoTime();
     messageNanos = receivedNanos;
     pinged = false;
+    if (!message.hasWelcome()) {
+      hasResponded = true;
+    }
     if (message.getProgress().getReceiving()) {
       onProgress();
     } else if (!message.hasProgress()) {

@@ -10,6 +10,8 @@ final class FailureDetector {
     ALIVE,
     /** The leader responds, but not to one request. */
     STALLED,
+    /** Another server responds, so perhaps only the connection to the leader has failed. */
+    CONNECTION_SILENT,
     /** The leader is silent, but another server responds. */
     LEADER_SILENT,
     /** No server is known to respond. */
@@ -33,12 +35,13 @@ final class FailureDetector {
   /**
    * Pings an idle leader if that is due.
    *
-   * @param isDirect false if the connection may lead through a server whose failure none announces
+   * @param mayBeRare whether lease renewals check the connection, and it leads through no server
+   *     whose failure none announces
    */
-  void pingIfDue(Connection leader, boolean isDirect, long deadlineNanos, long now) {
+  void pingIfDue(Connection leader, boolean mayBeRare, long deadlineNanos, long now) {
     long silence = tuning.silenceNanos();
     long interval =
-        isDirect && mayAwaitAnnouncement(leader, deadlineNanos, now) ? 2 * silence : silence / 2;
+        mayBeRare && mayAwaitAnnouncement(leader, deadlineNanos, now) ? 2 * silence : silence / 2;
     if (leader.isIdle() && (needsPing || leader.silentNanos(now) > interval)) {
       needsPing = false;
       leader.ping(now);
@@ -71,13 +74,23 @@ final class FailureDetector {
       return isStalled ? Verdict.STALLED : Verdict.ALIVE;
     }
     recheckOnce(silent, now);
-    long allowed = tuning.timeoutNanos(mayAwaitAnnouncement(leader, deadlineNanos, now) ? 1 : 0);
+    boolean mayWait = mayAwaitAnnouncement(leader, deadlineNanos, now);
+    long allowed = silence;
+    if (mayWait && !leader.hasResponded()) {
+      // A new leader is busy with all its clients, and this connection has just worked.
+      allowed = tuning.timeoutNanos(1);
+    } else if (mayWait && leader.isRetired()) {
+      allowed += silence / 2;
+    }
     if (probes.isRechecking()) {
       // A late tick must not shorten the followers' time to respond.
       allowed = Math.max(allowed, silent - (now - recheckedNanos) + silence / 2);
     }
     if (!leader.isSilentFor(allowed, now)) {
       return Verdict.ALIVE;
+    }
+    if (mayWait && leader.hasResponded() && !leader.isRetired()) {
+      return Verdict.CONNECTION_SILENT;
     }
     return probes.hasResponse(any -> true) ? Verdict.LEADER_SILENT : Verdict.ALL_SILENT;
   }

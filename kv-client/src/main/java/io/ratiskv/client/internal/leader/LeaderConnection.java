@@ -228,6 +228,10 @@ public final class LeaderConnection {
   private void becomeReady(Connection by, Welcome welcome, Route admitted, long now) {
     by.setReady(welcome);
     by.carrySession();
+    Connection former = last;
+    if (former != null && !former.leader().equals(by.leader())) {
+      plan.failedOver(now);
+    }
     last = by;
     newest = welcome.getLeader();
     detector.needsPing = false;
@@ -367,17 +371,18 @@ public final class LeaderConnection {
    * Runs the timers: pings, timeouts and probes.
    *
    * @param hasStreams whether scans or watches depend on the leader, which is then pinged if idle
-   * @param needsStandbys whether the client has a lease or a watch
    * @param deadlineNanos the earliest deadline of the pending calls
    */
-  public void check(boolean hasStreams, boolean needsStandbys, long deadlineNanos, long now) {
-    plan.needStandbys(needsStandbys, now);
+  public void check(
+      boolean hasStreams, boolean hasLease, boolean hasWatch, long deadlineNanos, long now) {
+    plan.needStandbys(hasLease || hasWatch, now);
     Route present = route;
     if (present != null && !guard.isCurrent(present)) {
       leave(unavailable("the cluster was reinitialized or restored"), false, 0, now);
     } else if (connection != null && present != null) {
       if (hasStreams) {
-        detector.pingIfDue(connection, !present.endpoint().isRelay(), deadlineNanos, now);
+        detector.pingIfDue(
+            connection, hasLease && !present.endpoint().isRelay(), deadlineNanos, now);
       }
       checkLeader(connection, deadlineNanos, now);
     } else if (connection != null && detector.hasTimedOut(connection, isAnnounced, now)) {
@@ -395,6 +400,10 @@ public final class LeaderConnection {
   private void checkLeader(Connection leader, long deadlineNanos, long now) {
     Verdict verdict = detector.check(leader, deadlineNanos, now);
     if (verdict == Verdict.ALIVE) {
+      return;
+    }
+    if (verdict == Verdict.CONNECTION_SILENT) {
+      leader.retire();
       return;
     }
     boolean isStalled = verdict == Verdict.STALLED;

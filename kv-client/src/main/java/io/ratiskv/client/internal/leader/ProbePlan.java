@@ -6,6 +6,7 @@ import io.ratiskv.client.internal.net.Transport;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -15,11 +16,17 @@ final class ProbePlan {
   /** How long standby connections outlast the last lease or watch. */
   private static final long LINGER_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+  /** How long other clients may still be moving to a new leader, at least. */
+  private static final long FAILOVER_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   private final MemberProbes probes;
   private final ClusterGuard guard;
   private final Transport transport;
   private boolean needsStandbys;
   private long neededNanos = System.nanoTime() - LINGER_NANOS;
+
+  /** When relayed watches stop sharing the session's connection; null if they don't share it. */
+  private @Nullable Long separateNanos;
 
   ProbePlan(MemberProbes probes, ClusterGuard guard, Transport transport) {
     this.probes = probes;
@@ -32,7 +39,17 @@ final class ProbePlan {
     neededNanos = hasLeaseOrWatch ? now : neededNanos;
   }
 
+  /** Lets relayed watches resume without a handshake, which would delay other clients' renewals. */
+  void failedOver(long now) {
+    transport.separateRelayed(false);
+    separateNanos = now + ThreadLocalRandom.current().nextLong(FAILOVER_NANOS, 2 * FAILOVER_NANOS);
+  }
+
   void withLeader(Connection session, Route route, long now) {
+    if (separateNanos != null && now - separateNanos >= 0) {
+      separateNanos = null;
+      transport.separateRelayed(true);
+    }
     Endpoint server = session.endpoint().direct();
     Endpoint leader = session.advertised();
     Map<Endpoint, Purpose> wanted = standbys(session, now);

@@ -3,8 +3,12 @@ package io.ratiskv.client.internal.net;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.ServerNames;
 import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.apache.ratis.thirdparty.io.grpc.LoadBalancerRegistry;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.NameResolverRegistry;
@@ -28,6 +32,9 @@ public record Channels(@Nullable TlsFiles tls) {
 
   private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 5;
 
+  /** How long a single call waits for an address of a host name, unless that is the last one. */
+  private static final int NEXT_ADDRESS_MILLIS = 2000;
+
   public boolean hasTls() {
     return tls != null;
   }
@@ -40,13 +47,30 @@ public record Channels(@Nullable TlsFiles tls) {
    * @throws UncheckedIOException if a TLS file cannot be loaded
    */
   public ManagedChannel open(Endpoint endpoint, EventLoop loop) {
-    return open(endpoint, loop, socket -> {});
+    AtomicInteger untried = new AtomicInteger();
+    return open(
+        endpoint,
+        loop,
+        addresses -> {
+          untried.set(addresses.size());
+          return addresses;
+        },
+        socket -> {
+          if (untried.decrementAndGet() > 0) {
+            socket.config().setConnectTimeoutMillis(NEXT_ADDRESS_MILLIS);
+          }
+        });
   }
 
-  /** Opens a channel likewise, and reports each socket that it creates. */
-  ManagedChannel open(Endpoint endpoint, EventLoop loop, Consumer<Channel> onSocket) {
+  /** Opens a channel that tries the addresses in a given order, and reports each new socket. */
+  ManagedChannel open(
+      Endpoint endpoint,
+      EventLoop loop,
+      UnaryOperator<List<InetSocketAddress>> order,
+      Consumer<Channel> onSocket) {
     NettyChannelBuilder builder =
         NettyChannelBuilder.forTarget(ServerNames.target(endpoint.toString()))
+            .setNameResolverArg(ServerNames.ORDER, order)
             .channelFactory(
                 () -> {
                   Channel socket = new NioSocketChannel();

@@ -38,6 +38,9 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   /** The queue in which this stream waits to start; null if it is not waiting. */
   private volatile @Nullable ConnectQueue waitingIn;
 
+  /** Written only by the network thread. */
+  private volatile boolean hasEnded;
+
   /**
    * Null until the call has started, or if it failed to start. Used only by the network thread, as
    * are the fields below.
@@ -54,7 +57,6 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   private @Nullable M first;
 
   private boolean carriesSession;
-  private boolean hasEnded;
   private boolean hasReplied;
   private boolean isStopped;
 
@@ -110,7 +112,9 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
         link.channel(!isScanOrWatch())
             .newCall(method, CallOptions.DEFAULT.withStreamTracerFactory(new Download()));
     receivedBefore = link.received;
-    link.isRelayed |= endpoint.isRelay() && isScanOrWatch() && link.use != Link.Use.DEDICATED;
+    if (endpoint.isRelay() && isScanOrWatch() && link.use != Link.Use.DEDICATED) {
+      link.isRelayed = true;
+    }
     Metadata headers = endpoint.headers();
     if (epoch != 0) {
       headers.put(Headers.EPOCH, Long.toUnsignedString(epoch));
@@ -217,9 +221,18 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   }
 
   @Override
+  public void retireConnection() {
+    transport.retire(link::equals);
+  }
+
+  @Override
   public void abandon() {
     // On this thread, because the caller opens its next stream immediately.
-    transport.retire(link::equals);
+    retireConnection();
+    if (link.received == 0 && !hasEnded) {
+      // gRPC tries the next address only after a failure, not after silence.
+      transport.skipAddress(link);
+    }
     if (!isScanOrWatch()) {
       transport.retire(each -> each.address.equals(link.address) && each.use != Link.Use.LASTING);
     }
@@ -267,6 +280,11 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
       String text = isTls ? String.valueOf(e.getMessage()) : "cannot send the request: " + e;
       listener.onClosed(new Failure(isTls ? Kind.UNTRUSTED : Kind.UNAVAILABLE, text, e));
     }
+  }
+
+  @Override
+  public void onHeaders(Metadata headers) {
+    listener.onReplyStarted();
   }
 
   @Override

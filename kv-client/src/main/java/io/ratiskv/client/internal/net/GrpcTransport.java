@@ -10,7 +10,9 @@ import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoop;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * The gRPC transport. One lasting connection per address carries sessions, probes, small scans and
  * watches. An unread stream blocks no other, but a bulk transfer delays whatever follows it on the
  * wire. So a large scan gets a dedicated connection, and a lasting connection that other streams
- * keep busy is left to them, as a side connection.
+ * keep busy is left to them, as a side connection. Relayed scans and watches start on one.
  *
  * <p>All work runs on the stream's network thread. Messages are handled without a thread handoff,
  * and gRPC and Netty leave no thread-local state in the calling threads.
@@ -34,6 +36,9 @@ public final class GrpcTransport implements Transport {
   /** The streams of a lasting connection that are reserved for the session and for probes. */
   private static final int RESERVED_STREAMS = 8;
 
+  /** More host names than a client knows at one time. */
+  private static final int MAX_NAMES = 256;
+
   private final Channels channels;
 
   /**
@@ -44,6 +49,10 @@ public final class GrpcTransport implements Transport {
   /** The connections that are not retired. Guarded by this object, as are the next fields. */
   private final List<Link> links = new ArrayList<>();
 
+  /** For each host name that has timed out, the index of the address to try first. */
+  private final Map<Endpoint, Integer> firstAddresses = new HashMap<>();
+
+  private boolean separatesRelayed = true;
   private boolean hasConnected;
   private boolean closed;
 
@@ -95,7 +104,8 @@ public final class GrpcTransport implements Transport {
     // One stream is reserved for a RelayCheck.
     int sideLimit = Limits.MAX_STREAMS_PER_CONNECTION - (endpoint.isRelay() ? 1 : 0);
     int lastingLimit = Limits.MAX_STREAMS_PER_CONNECTION - RESERVED_STREAMS;
-    return find(endpoint, Use.SIDE, sideLimit) == null
+    return !(separatesRelayed && endpoint.isRelay())
+            && find(endpoint, Use.SIDE, sideLimit) == null
             && find(endpoint, Use.LASTING, lastingLimit) != null
         ? join(endpoint, Use.LASTING, lastingLimit)
         : join(endpoint, Use.SIDE, sideLimit);
@@ -117,7 +127,8 @@ public final class GrpcTransport implements Transport {
     if (link == null) {
       Endpoint address = endpoint.direct();
       boolean isFirst = links.stream().noneMatch(other -> other.address.equals(address));
-      link = new Link(address, use, isFirst ? firstLoop : NetworkThreads.next(), channels);
+      EventLoop loop = isFirst ? firstLoop : NetworkThreads.next();
+      link = new Link(address, firstAddresses.getOrDefault(address, 0), use, loop, channels);
       links.add(link);
     }
     link.streams++;
@@ -139,6 +150,14 @@ public final class GrpcTransport implements Transport {
     } else if (closed || isUseless || (!hasWorked && link.use != Use.LASTING)) {
       retire(link::equals);
     }
+  }
+
+  /** Makes later connections start with the next address of this connection's host name. */
+  synchronized void skipAddress(Link link) {
+    if (firstAddresses.size() >= MAX_NAMES) {
+      firstAddresses.clear();
+    }
+    firstAddresses.put(link.address, link.firstAddress + 1);
   }
 
   /** Turns a lasting connection into a side connection. */
@@ -165,6 +184,14 @@ public final class GrpcTransport implements Transport {
   @Override
   public void abandonAll() {
     retire(link -> true);
+  }
+
+  @Override
+  public synchronized void separateRelayed(boolean isSeparate) {
+    separatesRelayed = isSeparate;
+    if (isSeparate) {
+      links.stream().filter(link -> link.isRelayed).forEach(this::setAside);
+    }
   }
 
   @Override

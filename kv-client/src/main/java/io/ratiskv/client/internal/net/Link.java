@@ -1,5 +1,9 @@
 package io.ratiskv.client.internal.net;
 
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
@@ -29,6 +33,10 @@ final class Link {
   private static final long MAX_BULK_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   final Endpoint address;
+
+  /** Which of the host name's addresses is tried first. */
+  final int firstAddress;
+
   final EventLoop loop;
   final Channels channels;
 
@@ -41,7 +49,7 @@ final class Link {
   volatile @Nullable Runnable moveSession;
 
   /** Whether a shared scan or a watch has asked for a relay. */
-  boolean isRelayed;
+  volatile boolean isRelayed;
 
   /** The number of messages that the channel has received. */
   volatile long received;
@@ -57,8 +65,9 @@ final class Link {
   private long bulkBytes;
   private long bulkNanos = System.nanoTime() - MAX_BULK_NANOS;
 
-  Link(Endpoint address, Use use, EventLoop loop, Channels channels) {
+  Link(Endpoint address, int firstAddress, Use use, EventLoop loop, Channels channels) {
     this.address = address;
+    this.firstAddress = firstAddress;
     this.use = use;
     this.loop = loop;
     this.channels = channels;
@@ -80,12 +89,18 @@ final class Link {
         open.shutdown();
       }
       tlsContext = channels.prepare();
-      open = channels.open(address, loop, created -> socket = created);
+      open = channels.open(address, loop, this::rotate, created -> socket = created);
       channel = open;
       received = 0;
       relayCheck = null;
     }
     return open;
+  }
+
+  private List<InetSocketAddress> rotate(List<InetSocketAddress> addresses) {
+    List<InetSocketAddress> rotated = new ArrayList<>(addresses);
+    Collections.rotate(rotated, -firstAddress);
+    return rotated;
   }
 
   private boolean hasOldCertificate() {

@@ -40,6 +40,13 @@ public interface Transport extends AutoCloseable {
   /** Makes all later streams use new connections, because the existing ones may be dead. */
   default void abandonAll() {}
 
+  /**
+   * Sets whether relayed scans and watches are kept apart from the session, as they are at first. A
+   * session that shares their connection then moves. A relay forwards only complete messages, so
+   * the transport cannot see that one of them delays the session.
+   */
+  default void separateRelayed(boolean isSeparate) {}
+
   /** Disconnects from each address that has no stream, except from these. */
   default void retain(Predicate<Endpoint> addresses) {}
 
@@ -103,6 +110,9 @@ public interface Transport extends AutoCloseable {
       return false;
     }
 
+    /** Makes later streams use a new connection. This stream continues. */
+    default void retireConnection() {}
+
     /** Cancels the stream; allowed at any time. The listener must ignore any later calls. */
     void cancel();
 
@@ -135,6 +145,9 @@ public interface Transport extends AutoCloseable {
      * starts to connect.
      */
     default void onProgress() {}
+
+    /** Reports that the server has begun its first reply. A relay forwards this at once. */
+    default void onReplyStarted() {}
 
     /**
      * Reports that the stream has closed. This is the last call to the listener.

@@ -12,8 +12,6 @@ import io.ratiskv.client.internal.leader.Welcomes;
 import io.ratiskv.client.internal.net.Transport;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
-import java.util.Collection;
-import java.util.Comparator;
 import java.util.concurrent.Executor;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.jspecify.annotations.Nullable;
@@ -113,9 +111,6 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
   boolean isPaced() {
     return false;
   }
-
-  /** Asks the server for a reply on a stream that {@link #isPaced}. */
-  void requestPosition() {}
 
   /** Returns false while the stream only has to stay open, so that silence is no failure. */
   boolean expectsReply() {
@@ -231,32 +226,12 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
     }
     if (silent != null) {
       lost(silent, "does not respond", null, null);
+      if (silent.route == leader.route()) {
+        afterFailure();
+      }
     }
     beginIfDue();
     return false;
-  }
-
-  /**
-   * Pings the relayed watch that has been quiet for longest. A gRPC proxy chooses a server for each
-   * stream, so the session's pings do not cover the watches on its connection. One ping per tick
-   * keeps the cost independent of their number.
-   */
-  public static void pingQuietest(Collection<StreamCall<?>> calls, long now) {
-    calls.stream()
-        .max(Comparator.comparingLong(call -> call.uncheckedNanos(now)))
-        .ifPresent(call -> call.pingIfDue(now));
-  }
-
-  private synchronized long uncheckedNanos(long now) {
-    boolean mayPing = attempt != null && attempt.pingNanos == null && attempt.needsPings();
-    return mayPing ? now - waitingSinceNanos : 0;
-  }
-
-  private synchronized void pingIfDue(long now) {
-    if (attempt != null && uncheckedNanos(now) > leader.tuning().silenceNanos()) {
-      attempt.pingNanos = now;
-      requestPosition();
-    }
   }
 
   private boolean isInContact() {
@@ -364,7 +339,6 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
         return;
       }
       from.isAnswered = true;
-      from.pingNanos = null;
       contactNanos = System.nanoTime();
       backoff.reset();
       tries = 0;
@@ -396,11 +370,9 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
     /** The time when the attempt started, or when bytes of a large reply last arrived. */
     private volatile long activeNanos = System.nanoTime();
 
+    private volatile boolean hasReplyStarted;
     private boolean isAnswered;
     private Transport.@Nullable Stream<?> stream;
-
-    /** When a ping was sent; null if a reply has arrived since. */
-    private @Nullable Long pingNanos;
 
     Attempt(Route route, boolean isToLeader) {
       this.route = route;
@@ -416,15 +388,6 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
       if (stream != null) {
         stream.cancel();
       }
-    }
-
-    boolean needsPings() {
-      boolean isBesideSession = stream != null && stream.isOnLastingConnection();
-      return route.endpoint().isRelay()
-          && isBesideSession
-          && isPaced()
-          && isInContact()
-          && isEmpty();
     }
 
     /**
@@ -445,12 +408,10 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
       if (isToLeader && present != null && present != route) {
         // The former route may still deliver what it has.
         allowed = isBound() ? tuning.timeoutNanos(0) : tuning.timeoutNanos(0) / 4;
-      } else if (pingNanos != null
-          && needsPings()
-          && leader.contactOr(pingNanos) - pingNanos > tuning.timeoutNanos(0)) {
-        // The leader has kept responding to the session, so only this stream's path has failed.
-        allowed = tuning.timeoutNanos(0);
       } else if (isAnswered || (isDirect && stream.isOnLastingConnection())) {
+        allowed = quietNanos;
+      } else if (!isDirect && hasReplyStarted && isPaced()) {
+        // A relay forwards nothing more until it has the whole reply.
         allowed = quietNanos;
       } else {
         boolean isBusy = isDirect && stream.isHandshaking();
@@ -484,6 +445,11 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
     @Override
     public void onProgress() {
       activeNanos = System.nanoTime();
+    }
+
+    @Override
+    public void onReplyStarted() {
+      hasReplyStarted = true;
     }
 
     @Override

@@ -108,7 +108,6 @@ public final class WatchCall extends StreamCall<WatchReply> {
    * Asks the server for its current position. Without changes, a server reports it only when a
    * watch starts, and every 15 seconds.
    */
-  @Override
   public synchronized void requestPosition() {
     if (isPaced()) {
       send(WatchRequest.newBuilder().setWantsVersion(true).build());
