@@ -15,6 +15,7 @@ import io.ratiskv.client.internal.leader.Outage;
 import io.ratiskv.client.internal.leader.Route;
 import io.ratiskv.client.internal.leader.Tuning;
 import io.ratiskv.client.internal.net.Endpoint;
+import io.ratiskv.internal.ClientLog;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Read;
 import io.ratiskv.protocol.v1.Refusal;
@@ -271,6 +272,7 @@ class StandbyTest implements Connection.Owner {
         session.reply(welcome(session.endpoint(), session.endpoint(), 2));
       }
 
+      ClientLog.flush(System.nanoTime() + Duration.ofSeconds(20).toNanos());
       assertThat(log.list)
           .extracting(ILoggingEvent::getLevel)
           .containsExactly(Level.WARN, Level.INFO);
