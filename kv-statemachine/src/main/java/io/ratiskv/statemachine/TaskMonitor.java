@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,6 +24,12 @@ public final class TaskMonitor implements AutoCloseable {
 
   /** Exceeds the timeouts of the calls that a task makes to other servers. */
   private static final Duration BLOCKED = Duration.ofSeconds(30);
+
+  private static final int HALT_ATTEMPTS = 600;
+  private static final long HALT_PAUSE_NANOS = 100_000_000;
+
+  /** Loaded early, because a class that is first used in a full heap stays unusable. */
+  private static final Fatal.Reason OUT_OF_MEMORY = Fatal.Reason.OUT_OF_MEMORY;
 
   private static final List<TaskMonitor> OPEN = new CopyOnWriteArrayList<>();
 
@@ -92,13 +99,23 @@ public final class TaskMonitor implements AutoCloseable {
       LOG.error(message, cause);
     } finally {
       if (cause instanceof Error) {
+        haltAll(message, cause);
+      }
+    }
+  }
+
+  /** Retries while the heap is full, because an embedded server would keep running otherwise. */
+  private static void haltAll(String message, Throwable cause) {
+    for (int attempt = 0; attempt < HALT_ATTEMPTS; attempt++) {
+      try {
         Fatal.Reason reason =
-            cause instanceof OutOfMemoryError
-                ? Fatal.Reason.OUT_OF_MEMORY
-                : Fatal.Reason.SERVICE_FAILED;
+            cause instanceof OutOfMemoryError ? OUT_OF_MEMORY : Fatal.Reason.SERVICE_FAILED;
         for (TaskMonitor monitor : OPEN) {
           monitor.fatal.halt(reason, message, cause);
         }
+        return;
+      } catch (OutOfMemoryError e) {
+        LockSupport.parkNanos(HALT_PAUSE_NANOS);
       }
     }
   }

@@ -65,6 +65,24 @@ class TaskMonitorTest {
   }
 
   @Test
+  void aHaltIsRepeatedIfItRunsOutOfMemory() {
+    AtomicInteger attempts = new AtomicInteger();
+    TaskMonitor second =
+        TaskMonitor.start(
+            (reason, message, cause) -> {
+              if (attempts.incrementAndGet() == 1) {
+                throw new OutOfMemoryError("simulated");
+              }
+            });
+    try {
+      TaskMonitor.failed(new OutOfMemoryError("simulated"));
+    } finally {
+      second.close();
+    }
+    assertThat(attempts).hasValue(2);
+  }
+
+  @Test
   void aPeriodicTaskContinuesAfterAnException() {
     AtomicInteger runs = new AtomicInteger();
     thread.every(

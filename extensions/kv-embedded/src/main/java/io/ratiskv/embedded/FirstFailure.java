@@ -25,10 +25,13 @@ final class FirstFailure implements Fatal {
     }
   }
 
-  synchronized void await() throws InterruptedException {
-    while (reason == null) {
-      wait();
+  /** Waits for the failure, at most for this time, and returns whether it has happened. */
+  @SuppressWarnings("WaitNotInLoop") // The caller loops.
+  synchronized boolean await(long millis) throws InterruptedException {
+    if (reason == null) {
+      wait(millis);
     }
+    return reason != null;
   }
 
   /** Describes the failure, which must have happened. */

@@ -1,11 +1,13 @@
 package io.ratiskv.embedded;
 
 import io.ratiskv.ratis.server.RatisTimers;
+import io.ratiskv.statemachine.TaskMonitor;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -54,6 +56,20 @@ final class MemberThreads {
   static synchronized boolean leave() {
     members--;
     return members == 0;
+  }
+
+  /**
+   * Makes the death of one of Ratis's current threads a failure of the members. Ratis does not
+   * notice when a full heap ends such a thread. It keeps these threads in subgroups. A subclass of
+   * {@link ThreadGroup} would need no polling, but would retain the application's class loader.
+   */
+  static void watchRatisThreads() {
+    for (Thread thread : remaining()) {
+      ThreadGroup group = thread.getThreadGroup();
+      if (group != null && !group.equals(GROUP) && !(thread instanceof ForkJoinWorkerThread)) {
+        thread.setUncaughtExceptionHandler((dead, cause) -> TaskMonitor.failed(cause));
+      }
+    }
   }
 
   /** Waits until all other member threads have exited, or the timeout elapses. */

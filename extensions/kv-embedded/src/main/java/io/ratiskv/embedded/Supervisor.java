@@ -34,6 +34,7 @@ final class Supervisor implements AutoCloseable {
   /** The free heap that stopping a server needs. */
   private static final int STOP_BYTES = 2 << 20;
 
+  private static final long THREAD_POLL_MILLIS = 1_000;
   private static final long MEMORY_POLL_MILLIS = 100;
 
   /** Starts a server, as {@link KvServer} does. */
@@ -140,7 +141,7 @@ final class Supervisor implements AutoCloseable {
       checkOpen();
       becomeRunning(server.status());
       lastReported = "";
-      failure.await();
+      awaitFailure(failure);
     } catch (InterruptedException e) {
       become(State.STOPPED, "closing");
       boolean unusedInterrupt = Thread.interrupted();
@@ -150,6 +151,16 @@ final class Supervisor implements AutoCloseable {
     }
     kill(server, failure);
     return failure.of(id);
+  }
+
+  private static void awaitFailure(FirstFailure failure) throws InterruptedException {
+    do {
+      try {
+        MemberThreads.watchRatisThreads();
+      } catch (OutOfMemoryError e) {
+        // The server may be intact, and the next round tries again.
+      }
+    } while (!failure.await(THREAD_POLL_MILLIS));
   }
 
   /** Stops a failed server. That needs memory, so it is repeated while the heap is full. */
