@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
  * @param members the configured members, including this server
  * @param peerPort the port that peers connect to. Its credentials also authenticate this server's
  *     connections to them
- * @param adminPort the port for Ratis's own tools; null: none. All servers of a cluster need the
- *     same port number, each on the host of its peer port. With TLS it accepts only the admin role
+ * @param adminPort the port for Ratis's own tools; null: none. Unless it is on a loopback address,
+ *     all servers need the same port number, each on the host of its peer port. With TLS it accepts
+ *     only the admin role
  * @param segmentBytes the size of a log segment
  */
 public record RaftConfig(

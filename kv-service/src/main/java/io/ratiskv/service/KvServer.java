@@ -8,6 +8,7 @@ import io.ratiskv.ratis.server.RatisServer;
 import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.ratis.storage.Incarnation;
+import io.ratiskv.service.admin.RatisTools;
 import io.ratiskv.service.bootstrap.FirstStart;
 import io.ratiskv.service.bootstrap.MembershipWatch;
 import io.ratiskv.service.bootstrap.Rejoin;
@@ -254,6 +255,7 @@ public final class KvServer implements AutoCloseable {
               raft.fatal(),
               raft::checkFiles);
       service.start();
+      raft.serve(new RatisTools(raft.raft(), context.security().asking(), config.cluster()));
       if (context.http() != null) {
         context.http().show(service.status());
       }

@@ -1,10 +1,11 @@
 package io.ratiskv.it.security;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Comparator.comparing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
-import io.ratiskv.client.KvClient;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.JvmServers;
 import io.ratiskv.protocol.FreePorts;
@@ -15,13 +16,19 @@ import io.ratiskv.testing.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.ratis.client.RaftClient;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
@@ -33,7 +40,6 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.retry.RetryPolicies;
 import org.apache.ratis.shell.cli.sh.RatisShell;
-import org.apache.ratis.util.TimeDuration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,8 +49,16 @@ import org.junit.jupiter.api.io.TempDir;
 class RatisToolsIT {
   private static final Pattern LEADER = Pattern.compile("leader info: (\\w+)\\(");
 
-  private final int adminPort = FreePorts.next();
+  /** Far less than the six minutes for which the shell retries. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(40);
+
+  /** Each server has another port, so that a tool can reach only the one that it was given. */
+  private final Map<String, Integer> adminPorts = new HashMap<>();
+
   private final JvmServers servers = new JvmServers();
+
+  /** The shell's credentials; null for plaintext. */
+  private Parameters tls;
 
   @TempDir Path folder;
 
@@ -54,71 +68,130 @@ class RatisToolsIT {
     assertThat(servers.halts).isEmpty();
   }
 
-  /** Starts each server on a separate loopback address, because all use the same admin port. */
-  private List<Member> start(int size, SecurityConfig security) {
+  private List<Member> start(int size, Function<String, SecurityConfig> security) {
     List<Member> members =
         IntStream.rangeClosed(1, size)
-            .mapToObj(i -> new Member("n" + i, endpoint(i), endpoint(i)))
+            .mapToObj(i -> new Member("n" + i, endpoint(), endpoint()))
             .toList();
-    servers.startTogether(members.stream().map(each -> config(each, members, security)).toList());
+    servers.startTogether(
+        members.stream().map(each -> config(each, members, security.apply(each.id()))).toList());
     return members;
   }
 
-  private static Member.Endpoint endpoint(int i) {
-    return new Member.Endpoint("127.0.0." + i, FreePorts.next());
+  private static Member.Endpoint endpoint() {
+    return new Member.Endpoint("127.0.0.1", FreePorts.next());
   }
 
   private ServerConfig config(Member member, List<Member> members, SecurityConfig security) {
+    Member.Endpoint admin = endpoint();
+    adminPorts.put(member.id(), admin.port());
     return ServerConfig.builder("tools", member.id(), members, folder.resolve(member.id()))
         .security(security)
-        .ratisAdmin(new Member.Endpoint(member.raft().host(), adminPort))
+        .ratisAdmin(admin)
         .build();
   }
 
-  private String shell(int expected, String... command) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
+  /** Runs the shell, with its own retry policy, on a member's host. Returns what it prints. */
+  private String shell(boolean succeeds, Member host, String command) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    PrintStream out = new PrintStream(bytes, true, UTF_8);
     RatisShell shell =
-        RatisShell.newBuilder()
-            .setPrintStream(new PrintStream(out, true, UTF_8))
-            .setProperties(new RaftProperties())
-            .setRetryPolicy(
-                RetryPolicies.retryUpToMaximumCountWithFixedSleep(
-                    10, TimeDuration.valueOf(200, TimeUnit.MILLISECONDS)))
-            .build();
-    int result = shell.run(command);
-    String said = out.toString(UTF_8);
-    assertThat(result).as(said).isEqualTo(expected);
-    return said;
+        tls == null
+            ? new RatisShell(out)
+            : RatisShell.newBuilder().setPrintStream(out).setParameters(tls).build();
+    String[] words = (command + " -peers 127.0.0.1:" + adminPorts.get(host.id())).split(" ", -1);
+    PrintStream original = System.out;
+    // The shell prints some failures there.
+    System.setOut(out);
+    try {
+      int result = assertTimeoutPreemptively(TIMEOUT, () -> shell.run(words), command);
+      assertThat(result == 0).as("%s: %s", command, bytes.toString(UTF_8)).isEqualTo(succeeds);
+      return bytes.toString(UTF_8);
+    } finally {
+      System.setOut(original);
+    }
+  }
+
+  /** Returns the members in this order: the leader, once all know it, and then its followers. */
+  private List<Member> byRole(List<Member> members) {
+    Set<String> named = new HashSet<>();
+    Eventually.eventually(
+        "one leader",
+        () -> {
+          named.clear();
+          members.forEach(each -> named.add(leader(shell(true, each, "group info"))));
+          assertThat(named).hasSize(1);
+        });
+    return members.stream().sorted(comparing(each -> !named.contains(each.id()))).toList();
+  }
+
+  /** Runs a command that changes the leader, which fails while a new leader is not ready. */
+  private void elect(Member host, String command) {
+    Eventually.eventually(command, () -> shell(true, host, command));
+  }
+
+  private void assertTransferAndSnapshotsWorkFromAFollower(List<Member> members)
+      throws IOException {
+    List<Member> roles = byRole(members);
+    Member host = roles.get(1);
+    Member next = roles.get(2);
+    elect(host, "election transfer -address " + next.raft());
+    assertThat(byRole(members).get(0)).isEqualTo(next);
+
+    for (Member member : List.of(host, next)) {
+      String said = shell(true, host, "snapshot create -peerId " + member.id());
+      String index =
+          said.substring(said.indexOf("index is ") + "index is ".length()).split("\\D", 2)[0];
+      try (Stream<Path> files = Files.walk(folder.resolve(member.id()))) {
+        assertThat(files.map(file -> file.getFileName().toString()))
+            .anyMatch(name -> name.matches("snapshot\\.\\d+_" + index));
+      }
+    }
   }
 
   @Test
-  void theRatisShellCanOnlyShowTheGroupAndTransferLeadership() {
-    List<Member> members = start(3, SecurityConfig.NONE);
-    String peers =
-        members.stream()
-            .map(member -> member.raft().host() + ":" + adminPort)
-            .collect(Collectors.joining(","));
-    try (KvClient kv =
-        KvClient.builder()
-            .endpoints(members.stream().map(member -> member.client().toString()).toList())
-            .timeout(Eventually.TIMEOUT)
-            .build()) {
-      kv.put("key", "1");
-      String leader = leader(shell(0, "group", "info", "-peers", peers));
-      Member next =
-          members.stream().filter(each -> !each.id().equals(leader)).findFirst().orElseThrow();
+  void everyCommandOfTheShellWorksOnAFollowersHostOrNamesTheCommandToUse() throws IOException {
+    List<Member> members = start(3, id -> SecurityConfig.NONE);
+    assertTransferAndSnapshotsWorkFromAFollower(members);
+    List<Member> roles = byRole(members);
+    Member host = roles.get(1);
+    Member other = roles.get(2);
+    assertThat(shell(true, host, "group list -peerId " + other.id())).contains("is in 1 groups");
 
-      shell(0, "election", "transfer", "-peers", peers, "-address", next.raft().toString());
-      Eventually.eventually(
-          "the next leader",
-          () ->
-              assertThat(leader(shell(0, "group", "info", "-peers", peers))).isEqualTo(next.id()));
-
-      shell(-1, "snapshot", "create", "-peers", peers, "-peerId", "n3");
-      String removed = members.get(0).raft().toString();
-      shell(-1, "peer", "remove", "-peers", peers, "-address", removed);
-      assertThat(leader(shell(0, "group", "info", "-peers", peers))).isEqualTo(next.id());
+    for (String refused :
+        List.of(
+            "peer add -peerId n4 -address " + endpoint(),
+            "peer remove -peerId " + other.id(),
+            "peer setPriority -addressPriority " + other.raft() + "|2",
+            "election pause -address " + other.raft(),
+            "election resume -address " + other.raft())) {
+      assertThat(shell(false, host, refused)).contains("use 'kv member");
     }
+
+    elect(host, "election stepDown");
+    assertThat(byRole(members).get(0)).isEqualTo(host);
+    elect(host, "election transfer -timeout 10 -address " + other.raft());
+    assertThat(byRole(members).get(0)).isEqualTo(other);
+
+    Member dead = roles.get(0);
+    servers.kill(dead.id());
+    assertThat(shell(false, host, "snapshot create -peerId " + dead.id()))
+        .contains("'kv snapshot'");
+    assertThat(shell(false, host, "election transfer -address " + dead.raft()))
+        .contains("'kv member transfer'");
+    elect(byRole(List.of(host, other)).get(0), "election stepDown");
+  }
+
+  @Test
+  void withTlsAFollowerActsForAnAdminOnTheOtherMembers() throws IOException {
+    TlsFolder files = new TlsFolder(folder);
+    Map<String, SecurityConfig> security = new HashMap<>();
+    for (String id : List.of("n1", "n2", "n3")) {
+      security.put(id, files.server(id, null));
+    }
+    files.client(files.clients, "admin", "ops");
+    tls = parameters(files, "ops");
+    assertTransferAndSnapshotsWorkFromAFollower(start(3, security::get));
   }
 
   private static String leader(String info) {
@@ -130,7 +203,8 @@ class RatisToolsIT {
   @Test
   void withTlsOnlyTheAdminRoleReachesTheRatisAdminService() throws IOException {
     TlsFolder files = new TlsFolder(folder);
-    start(1, files.server("n1", null));
+    SecurityConfig security = files.server("n1", null);
+    start(1, id -> security);
     files.client(files.clients, "admin", "ops");
     files.client(files.clients, "client", "nosy");
     RaftPeerId server = RaftPeerId.valueOf("n1");
@@ -142,7 +216,7 @@ class RatisToolsIT {
     }
   }
 
-  private RaftClient client(TlsFolder files, String name) {
+  private static Parameters parameters(TlsFolder files, String name) {
     Parameters parameters = new Parameters();
     GrpcConfigKeys.TLS.setConf(
         parameters,
@@ -151,14 +225,21 @@ class RatisToolsIT {
             files.path(name + ".crt").toFile(),
             files.path("peers-ca.crt").toFile(),
             true));
+    return parameters;
+  }
+
+  private RaftClient client(TlsFolder files, String name) {
     return RaftClient.newBuilder()
         .setProperties(new RaftProperties())
-        .setParameters(parameters)
+        .setParameters(parameters(files, name))
         .setRetryPolicy(RetryPolicies.noRetry())
         .setRaftGroup(
             RaftGroup.valueOf(
                 RaftGroupId.randomId(),
-                RaftPeer.newBuilder().setId("n1").setAddress("127.0.0.1:" + adminPort).build()))
+                RaftPeer.newBuilder()
+                    .setId("n1")
+                    .setAddress("127.0.0.1:" + adminPorts.get("n1"))
+                    .build()))
         .build();
   }
 }

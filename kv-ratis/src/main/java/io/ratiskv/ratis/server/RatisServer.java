@@ -3,6 +3,7 @@ package io.ratiskv.ratis.server;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RaftConfig;
+import io.ratiskv.ratis.ToolRequests;
 import io.ratiskv.ratis.server.log.ApplyingThread;
 import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.ratis.server.settings.RaftSettings;
@@ -49,6 +50,7 @@ public final class RatisServer implements Closeable {
   private final RaftGroupId group;
   private final PeerGate gate;
   private final RaftMetaGuard guard;
+  private final RaftPorts ports;
   private final RaftServer server;
   private final AtomicReference<@Nullable FormerCluster> formerCluster = new AtomicReference<>();
   private volatile RaftServer.@Nullable Division started;
@@ -73,7 +75,7 @@ public final class RatisServer implements Closeable {
     RaftSettings.apply(properties, config.segmentBytes());
     RaftSettings.electionTimeout(properties, config.electionTimeout());
     RaftSettings.storage(properties, directory.raft());
-    RaftPorts ports = new RaftPorts(config.peerPort(), config.adminPort(), gate);
+    this.ports = new RaftPorts(config.peerPort(), config.adminPort(), gate);
     Parameters parameters = ports.configure(properties);
     FormerCluster.Watch watch = new FormerCluster.Watch(config.self(), group, formerCluster::set);
     GrpcConfigKeys.Server.setServicesCustomizer(
@@ -150,6 +152,11 @@ public final class RatisServer implements Closeable {
   /** Returns the service's view of the running server. */
   public RatisRaft raft() throws IOException {
     return new RatisRaft(server.getDivision(group));
+  }
+
+  /** Sets what executes the requests of Ratis's tools. Until then, they can only show the group. */
+  public void serve(ToolRequests tools) {
+    ports.tools = tools;
   }
 
   /** Ends all reads, and makes {@link #close} save nothing that a crash would lose. */

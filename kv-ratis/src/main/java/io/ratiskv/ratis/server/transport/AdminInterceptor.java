@@ -2,6 +2,8 @@ package io.ratiskv.ratis.server.transport;
 
 import io.ratiskv.ratis.PortTls;
 import io.ratiskv.ratis.RaftConfig;
+import java.net.InetSocketAddress;
+import java.util.Objects;
 import java.util.Set;
 import org.apache.ratis.proto.RaftProtos.GroupInfoReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
@@ -14,23 +16,25 @@ import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.ServerMethodDefinition;
+import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * Restricts the admin port: Ratis's tools may only show the group and transfer leadership. They may
- * not change the membership or the group; {@code kv member} does that, and never reuses an id. Nor
- * may they take snapshots: the state machine writes those on a dedicated thread, so Ratis would
- * report success before the snapshot has started.
+ * Restricts the admin port: only the calls that show the group reach Ratis, and {@link ToolCalls}
+ * responds to the other admin calls.
  *
- * <p>Ratis's tools ask one server for the members, and then connect to each member. Ratis knows
- * only the peer addresses, so this class adds the admin addresses to the response.
+ * <p>Ratis's tools ask one server for the members, and then connect to any member. Ratis knows only
+ * the peer addresses, so this class adds the admin addresses to the response.
+ *
+ * @param changes the methods of {@link ToolCalls}
  */
-record AdminInterceptor(RaftConfig.Port port, RaftServer server) implements ServerInterceptor {
-  private static final Set<MethodDescriptor<?, ?>> ALLOWED =
+record AdminInterceptor(RaftConfig.Port port, RaftServer server, ServerServiceDefinition changes)
+    implements ServerInterceptor {
+  private static final Set<MethodDescriptor<?, ?>> QUERIES =
       Set.of(
           AdminProtocolServiceGrpc.getGroupListMethod(),
-          AdminProtocolServiceGrpc.getGroupInfoMethod(),
-          AdminProtocolServiceGrpc.getTransferLeadershipMethod());
+          AdminProtocolServiceGrpc.getGroupInfoMethod());
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -39,12 +43,13 @@ record AdminInterceptor(RaftConfig.Port port, RaftServer server) implements Serv
     if (tls != null && !tls.isAdmin(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION))) {
       return refuse(call, "this port requires a certificate with the admin role");
     }
-    if (!ALLOWED.contains(call.getMethodDescriptor())) {
-      return refuse(
-          call,
-          call.getMethodDescriptor().getBareMethodName()
-              + " is not allowed on this port: use 'kv member' to change the membership or 'kv"
-              + " snapshot' to take a snapshot");
+    MethodDescriptor<Q, A> method = call.getMethodDescriptor();
+    if (!QUERIES.contains(method)) {
+      @SuppressWarnings("unchecked") // It is the same method.
+      var change = (ServerMethodDefinition<Q, A>) changes.getMethod(method.getFullMethodName());
+      return change == null
+          ? refuse(call, method.getBareMethodName() + " is not allowed on this port")
+          : change.getServerCallHandler().startCall(call, headers);
     }
     return next.startCall(
         new SimpleForwardingServerCall<>(call) {
@@ -52,7 +57,7 @@ record AdminInterceptor(RaftConfig.Port port, RaftServer server) implements Serv
           @SuppressWarnings("unchecked") // The new message has the same class.
           public void sendMessage(A message) {
             super.sendMessage(
-                message instanceof GroupInfoReplyProto info ? (A) complete(info) : message);
+                message instanceof GroupInfoReplyProto info ? (A) complete(info, call) : message);
           }
         },
         headers);
@@ -66,13 +71,21 @@ record AdminInterceptor(RaftConfig.Port port, RaftServer server) implements Serv
     return new ServerCall.Listener<>() {};
   }
 
-  private GroupInfoReplyProto complete(GroupInfoReplyProto info) {
+  /**
+   * Adds the admin addresses. A tool on a loopback port cannot reach the ports on other hosts, so
+   * it gets the address that it has used for every member. This server then acts for the others.
+   */
+  private GroupInfoReplyProto complete(GroupInfoReplyProto info, ServerCall<?, ?> call) {
+    boolean isLoopback =
+        call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR) instanceof InetSocketAddress local
+            && local.getAddress().isLoopbackAddress();
+    String used = Objects.requireNonNullElse(call.getAuthority(), port.toString());
     GroupInfoReplyProto.Builder complete = info.toBuilder();
     for (RaftPeerProto.Builder peer : complete.getGroupBuilder().getPeersBuilderList()) {
       String address = peer.getAddress();
       boolean own = peer.getId().equals(server.getId().toByteString());
-      String host = own ? port.host() : address.substring(0, address.lastIndexOf(':'));
-      peer.setAdminAddress(host + ":" + port.number());
+      String host = address.substring(0, address.lastIndexOf(':'));
+      peer.setAdminAddress(own || isLoopback ? used : host + ":" + port.number());
     }
     return complete.build();
   }

@@ -7,6 +7,7 @@ import io.ratiskv.ratis.GrpcConnections;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.PortTls;
 import io.ratiskv.ratis.RaftConfig;
+import io.ratiskv.ratis.ToolRequests;
 import io.ratiskv.ratis.server.replication.PeerLinks;
 import io.ratiskv.ratis.server.replication.PeerPing;
 import io.ratiskv.statemachine.FileDescriptors;
@@ -50,6 +51,9 @@ public final class RaftPorts implements GrpcServices.Customizer {
 
   /** How a leader learns that a joining server has loaded its data; null until the service runs. */
   public volatile @Nullable AppliedIndices appliedIndices;
+
+  /** Executes the requests of Ratis's tools; null until the service runs. */
+  public volatile @Nullable ToolRequests tools;
 
   final PeerGate gate;
 
@@ -127,6 +131,7 @@ public final class RaftPorts implements GrpcServices.Customizer {
         ? builder
             .intercept(new PeerInterceptor(raft, gate, leaderProgress))
             .intercept(new PeerPing(raft))
-        : builder.intercept(new AdminInterceptor(port, raft));
+        : builder.intercept(
+            new AdminInterceptor(port, raft, new ToolCalls(raft, () -> tools).bindService()));
   }
 }
