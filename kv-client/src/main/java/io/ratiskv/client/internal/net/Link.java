@@ -26,7 +26,12 @@ final class Link {
     RETIRED
   }
 
-  /** A connection is crowded if two such amounts arrive between these two times apart. */
+  /**
+   * Streams other than the session's crowd a connection if they keep receiving data. Their bytes
+   * are counted in portions of this size. The connection is crowded once a portion completes more
+   * than {@link #MIN_BULK_NANOS} after an earlier one, so that a short burst does not count. After
+   * {@link #MAX_BULK_NANOS} the measurement starts again, so that a trickle does not count either.
+   */
   private static final int BULK_BYTES = 16 << 10;
 
   private static final long MIN_BULK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
