@@ -114,8 +114,12 @@ public enum Release {
 
   /** Copies a recorded data directory to a new directory. */
   void copyData(String recording, Path to) throws IOException {
-    try (ZipInputStream zip =
-        new ZipInputStream(Files.newInputStream(file(recording + "data.zip")))) {
+    unpack(recording + "data.zip", to);
+  }
+
+  /** Unpacks a recorded file into a new directory. */
+  void unpack(String name, Path to) throws IOException {
+    try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(file(name)))) {
       for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
         Path file = to.resolve(entry.getName());
         Files.createDirectories(file.getParent());

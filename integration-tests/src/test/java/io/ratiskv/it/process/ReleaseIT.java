@@ -134,6 +134,13 @@ class ReleaseIT {
   void aBackupOfTheReleaseBecomesANewCluster(Release release) throws IOException {
     // Both engines write the same format.
     String recording = release.recordings().get(release.recordings().size() - 1);
+    if (Files.exists(release.file(recording + "continuous.zip"))) {
+      Path continuous = folder.resolve("continuous");
+      release.unpack(recording + "continuous.zip", continuous);
+      assertThat(KvProgram.run("offline", "verify", continuous.toString()).exitCode()).isZero();
+      assertThat(KvProgram.run("export", "--backup", continuous.toString()).output().lines().map(line -> line.replaceFirst(TTL, "")))
+          .containsAll(withoutTtls(release.contents(recording)).stream().map(line -> line.replaceFirst(",\"version\":[0-9]+", "")).toList());
+    }
     String[] restore = {
       "restore",
       release.file(recording + "backup").toString(),
