@@ -68,10 +68,13 @@ check_completion() {
 # systemd-analyze needs ExecStart to exist, so verify a copy that points into the test's root and has
 # no Documentation lines.
 verify_unit() {
-  local unit=$root/ratis-kv.service
-  sed "s,=/usr/bin/kv ,=$kv ," "$root/usr/lib/systemd/system/ratis-kv.service" | grep -v ^Documentation > "$unit"
-  systemd-analyze verify --man=no "$unit" 2>&1 | grep -F ratis-kv && fail "systemd finds fault with the unit"
-  rm "$unit"
+  local name unit
+  for name in ratis-kv ratis-kv-backup; do
+    unit=$root/$name.service
+    sed "s,=/usr/bin/kv ,=$kv ," "$root/usr/lib/systemd/system/$name.service" | grep -v ^Documentation > "$unit"
+    systemd-analyze verify --man=no "$unit" 2>&1 | grep -F ratis-kv && fail "systemd finds fault with $name.service"
+    rm "$unit"
+  done
 }
 
 remove_deb() {

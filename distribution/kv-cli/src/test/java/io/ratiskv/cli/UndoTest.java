@@ -167,7 +167,8 @@ class UndoTest {
       kv.expire(prefix + "taken", lease);
       await().atMost(Duration.ofMinutes(1)).until(() -> !kv.get(prefix + "clock").found());
 
-      assertThat(undo(damage()).out()).contains("2 keys restored", "2 with a lease");
+      assertThat(undo(damage()).out())
+          .contains("2 keys restored", "expired and not revived", "2 with a lease");
 
       assertThat(contents()).isEqualTo("hour=1 permanent=3 taken=0");
       assertThat(kv.get(prefix + "hour").expiresAfter().orElseThrow())
@@ -242,6 +243,16 @@ class UndoTest {
 
     assertThat(undo(damage()).out()).isEqualTo("2001 keys restored\n");
     assertThat(contents().equals(before)).isTrue();
+  }
+
+  @Test
+  void aBackupWithWrongTlsSettingsEndsInsteadOfWaiting(@TempDir Path other) {
+    Run.kv("certificate", "--folder=" + other, "admin", "alice");
+
+    Run run =
+        run(new byte[0], "backup", "--continuous", other + "/kv", "--tls-ca=" + other + "/ca.crt");
+
+    assertThat(run.exitCode()).as(run.err()).isEqualTo(3);
   }
 
   @Test

@@ -138,8 +138,15 @@ class ReleaseIT {
       Path continuous = folder.resolve("continuous");
       release.unpack(recording + "continuous.zip", continuous);
       assertThat(KvProgram.run("offline", "verify", continuous.toString()).exitCode()).isZero();
-      assertThat(KvProgram.run("export", "--backup", continuous.toString()).output().lines().map(line -> line.replaceFirst(TTL, "")))
-          .containsAll(withoutTtls(release.contents(recording)).stream().map(line -> line.replaceFirst(",\"version\":[0-9]+", "")).toList());
+      assertThat(
+              KvProgram.run("export", "--backup", continuous.toString())
+                  .output()
+                  .lines()
+                  .map(line -> line.replaceFirst(TTL, "")))
+          .containsAll(
+              withoutTtls(release.contents(recording)).stream()
+                  .map(line -> line.replaceFirst(",\"version\":[0-9]+", ""))
+                  .toList());
     }
     String[] restore = {
       "restore",

@@ -100,7 +100,8 @@ public final class HistoryCommand implements Callable<Integer> {
                         PastStates.keys(prefix),
                         since,
                         until,
-                        this::print)
+                        this::print,
+                        shell::note)
                     .run(replay.storage(), new LongSteps(shell::note)));
     shell.flush();
     if (printed == 0) {

@@ -73,8 +73,7 @@ public final class PastStates {
 
   /** Loads the full backup before the point. A temporary database goes into {@code scratch}. */
   Replay replay(Path directory, Path scratch, Shell shell) throws IOException {
-    return Replay.before(
-        open(directory), before, replay.storage(scratch), new LongSteps(shell::note));
+    return Replay.before(open(directory), before, replay.storage(scratch), shell::note);
   }
 
   /**

@@ -21,7 +21,7 @@ import javax.net.ssl.SSLHandshakeException;
  * Remembers why endpoints did not report their status, and ends the search for a leader if waiting
  * cannot help. Not thread-safe.
  */
-final class EndpointFailures {
+public final class EndpointFailures {
   /** Long enough for the servers to reload their files during a certificate rotation. */
   private static final Duration GRACE = Duration.ofSeconds(3);
 
@@ -32,7 +32,7 @@ final class EndpointFailures {
   private final Map<String, KvException> failures = new LinkedHashMap<>();
   private boolean hasAnyResponded;
 
-  EndpointFailures(boolean hasTls) {
+  public EndpointFailures(boolean hasTls) {
     this.hasTls = hasTls;
   }
 
@@ -41,7 +41,7 @@ final class EndpointFailures {
     failures.remove(endpoint);
   }
 
-  void failed(String endpoint, KvException failure) {
+  public void failed(String endpoint, KvException failure) {
     failures.put(endpoint, failure);
   }
 
@@ -50,7 +50,7 @@ final class EndpointFailures {
    *
    * @throws CommandException if none has ever responded, and TLS or the caller's role is a cause
    */
-  void checkCredentials() {
+  public void checkCredentials() {
     if (hasAnyResponded || System.nanoTime() - startNanos < GRACE.toNanos()) {
       return;
     }

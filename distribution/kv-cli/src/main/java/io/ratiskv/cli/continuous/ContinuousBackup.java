@@ -1,10 +1,12 @@
 package io.ratiskv.cli.continuous;
 
+import io.ratiskv.cli.connection.EndpointFailures;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.continuous.LogSource.State;
 import io.ratiskv.cli.continuous.LogSource.Status;
 import io.ratiskv.client.KvAdmin;
+import io.ratiskv.client.KvException;
 import io.ratiskv.client.Tls;
 import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.core.SnapshotSummary;
@@ -67,6 +69,7 @@ public final class ContinuousBackup {
   private final Map<String, Running> sources = new ConcurrentHashMap<>();
   private final BlockingQueue<Throwable> failure = new ArrayBlockingQueue<>(1);
   private final List<Thread> threads = new ArrayList<>();
+  private final EndpointFailures failures;
   private boolean hasBeenServed;
 
   /** Creates a backup. Any of its threads may call the two listeners. */
@@ -75,6 +78,7 @@ public final class ContinuousBackup {
     this.options = options;
     this.notes = notes;
     this.onFullBackup = onFullBackup;
+    this.failures = new EndpointFailures(options.tls() != null);
   }
 
   /**
@@ -214,6 +218,20 @@ public final class ContinuousBackup {
           throw LogSource.failure(each);
         }
       }
+      if (!hasBeenServed) {
+        checkCredentials();
+      }
     }
+  }
+
+  private void checkCredentials() {
+    sources.forEach(
+        (endpoint, running) -> {
+          KvException last = running.source().status().failure();
+          if (last != null) {
+            failures.failed(endpoint, last);
+          }
+        });
+    failures.checkCredentials();
   }
 }

@@ -99,7 +99,7 @@ final class FullBackups {
     }
     BackupDirectory directory = BackupDirectory.list(options.directory());
     // Both clocks must agree that a point is old: this machine's, and the leader's.
-    long nowMillis = Math.min(System.currentTimeMillis(), copy.lastMillis());
+    long nowMillis = Math.min(System.currentTimeMillis(), copy.leaderMillis());
     pruning.before(Instant.ofEpochMilli(nowMillis).minus(options.keep()), directory);
     if (!copy.isRestorable() || isDue(directory)) {
       take(serving);

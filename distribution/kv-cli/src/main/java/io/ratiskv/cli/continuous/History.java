@@ -35,6 +35,9 @@ public final class History {
   /** The first position that is no longer reported. */
   private final Limit end;
 
+  /** An end that the log has not reached yet. It may do so while it is being replayed. */
+  private final long endMillis;
+
   /**
    * Locates the points, which are both inclusive.
    *
@@ -47,14 +50,16 @@ public final class History {
       KeyRange keys,
       @Nullable Point since,
       @Nullable Point until,
-      Consumer<PastChange> listener)
+      Consumer<PastChange> listener,
+      Consumer<String> notes)
       throws IOException {
     this.directory = directory;
     this.keys = keys;
     this.listener = listener;
-    this.since = since == null ? null : Limit.of(directory, since);
+    this.since = since == null ? null : Limit.of(directory, since, notes);
     boolean isOpen = until == null || isAfterLog(directory, until.next());
-    this.end = until == null || isOpen ? Limit.END : Limit.of(directory, until.next());
+    this.end = until == null || isOpen ? Limit.END : Limit.of(directory, until.next(), notes);
+    this.endMillis = until != null && isOpen ? until.next().number() : Long.MAX_VALUE;
   }
 
   private static boolean isAfterLog(BackupDirectory directory, Point point) throws IOException {
@@ -115,6 +120,9 @@ public final class History {
       CopiedEntry entry = replay.next();
       if (entry == null) {
         return false;
+      }
+      if (entry.wallMillis() >= endMillis) {
+        break;
       }
       if (watcher == null || watcher.state != state.state()) {
         watcher = new Watcher(state.state(), entry);

@@ -1,6 +1,7 @@
 package io.ratiskv.cli.continuous;
 
 import java.io.IOException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +18,8 @@ record Limit(long index, long version, String name) {
    *
    * @throws PointException if it is a time that the log does not cover
    */
-  static Limit of(BackupDirectory directory, @Nullable Point point) throws IOException {
+  static Limit of(BackupDirectory directory, @Nullable Point point, Consumer<String> notes)
+      throws IOException {
     if (point == null) {
       return END;
     }
@@ -37,6 +39,11 @@ record Limit(long index, long version, String name) {
         };
     if (problem != null) {
       throw PointException.of(problem, directory, directory.backups(), found.index(), null);
+    }
+    if (TimeSearch.returnsTo(directory, found.index(), point.number())) {
+      notes.accept(
+          "warning: a leader's clock went backwards, so the log reaches %s more than once. The first time is used; for a later one, find its version with 'kv history'"
+              .formatted(point));
     }
     return new Limit(found.index(), Long.MAX_VALUE, point.toString());
   }

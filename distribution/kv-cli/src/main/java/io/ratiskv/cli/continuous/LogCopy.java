@@ -30,6 +30,7 @@ final class LogCopy implements Closeable {
   private final Set<String> purged = new HashSet<>();
 
   private long purgedNanos;
+  private long copiedNanos = System.nanoTime();
   private OptionalLong epoch;
 
   /** The next entry to copy; 0 until a server has responded to a new backup. */
@@ -77,9 +78,12 @@ final class LogCopy implements Closeable {
     return backupIndex >= 0 && backupIndex + 1 >= runStart;
   }
 
-  /** Returns the time of the last copied entry in milliseconds since 1970; 0 if it is unknown. */
-  synchronized long lastMillis() {
-    return writer.lastMillis();
+  /**
+   * Returns a lower bound on the leader's time, in milliseconds since 1970. It also advances while
+   * nothing is copied, so that pruning can free a full disk.
+   */
+  synchronized long leaderMillis() {
+    return writer.lastMillis() + Duration.ofNanos(System.nanoTime() - copiedNanos).toMillis();
   }
 
   /** Records a new full backup, and begins a new log file. */
@@ -129,16 +133,23 @@ final class LogCopy implements Closeable {
     if (!entries.isEmpty()) {
       long lastIndex = nextIndex + entries.size() - 1;
       long version = lastIndex == reply.getAppliedIndex() ? reply.getAppliedVersion() : 0;
+      purged.clear();
       writer.append(reply.getEpoch(), entries, version);
       nextIndex = lastIndex + 1;
-      purged.clear();
-    } else if (first == nextIndex && reply.getAppliedIndex() >= first) {
+      copiedNanos = System.nanoTime();
+    } else if (first == nextIndex && isPurged(reply)) {
       purgedNanos = purged.isEmpty() ? System.nanoTime() : purgedNanos;
       purged.add(server);
-      if (purged.containsAll(servers) || System.nanoTime() - purgedNanos >= GAP_DELAY.toNanos()) {
+      boolean isLost = purged.containsAll(servers) && purged.containsAll(reply.getEndpointsList());
+      if (isLost || System.nanoTime() - purgedNanos >= GAP_DELAY.toNanos()) {
         skipTo(backupIndex >= nextIndex ? backupIndex + 1 : reply.getAppliedIndex() + 1);
       }
     }
+  }
+
+  /** Returns whether a server no longer has the entry that was requested. */
+  static boolean isPurged(ReadLogReply reply) {
+    return reply.getEntriesCount() == 0 && reply.getAppliedIndex() >= reply.getFirstIndex();
   }
 
   private void checkContinues(String server, ReadLogReply reply) {

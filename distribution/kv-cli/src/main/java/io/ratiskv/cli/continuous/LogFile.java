@@ -91,7 +91,7 @@ record LogFile(Path path, long firstIndex) {
     @Nullable LogRecord next() throws IOException {
       byte[] start = in.readNBytes(Frame.BYTES);
       if (start.length < Frame.BYTES) {
-        return null;
+        return incomplete();
       }
       Frame frame = Frame.decode(start);
       if (!LogFormat.isIntact(start)
@@ -104,7 +104,7 @@ record LogFile(Path path, long firstIndex) {
       }
       byte[] body = new byte[frame.bodyBytes()];
       if (in.readNBytes(body, 0, body.length) < body.length) {
-        return null;
+        return incomplete();
       }
       if (!LogFormat.isIntact(body)) {
         throw damaged("has a wrong checksum");
@@ -112,6 +112,14 @@ record LogFile(Path path, long firstIndex) {
       nextIndex = frame.lastIndex() + 1;
       offset += Frame.BYTES + body.length;
       return new LogRecord(frame, body);
+    }
+
+    /** A file is created with its first record, so only a later one can be in progress. */
+    private @Nullable LogRecord incomplete() throws DamagedLogException {
+      if (offset == Header.BYTES) {
+        throw damaged("is truncated");
+      }
+      return null;
     }
 
     private DamagedLogException damaged(String fault) {

@@ -38,9 +38,10 @@ final class LogSource {
    * What a server has last reported.
    *
    * @param problem empty while it is serving
+   * @param failure the error of the last request, if it had one
    * @param members the members' endpoints, if the server is serving and ready
    */
-  record Status(State state, String problem, List<String> members) {}
+  record Status(State state, String problem, @Nullable KvException failure, List<String> members) {}
 
   /**
    * What the sources of one backup share.
@@ -52,7 +53,7 @@ final class LogSource {
 
   private final String endpoint;
   private final Shared shared;
-  private volatile Status status = new Status(State.NOT_ASKED, "", List.of());
+  private volatile Status status = new Status(State.NOT_ASKED, "", null, List.of());
   private @Nullable LogReader reader;
   private boolean isDiskFailing;
 
@@ -90,10 +91,14 @@ final class LogSource {
       return accept(ReadLogReply.parseFrom(reader.read(copy.nextIndex(), copy.isRestorable())));
     } catch (KvException e) {
       boolean isRejected = e instanceof RefusedException || e instanceof AccessDeniedException;
-      return failed(isRejected ? State.REJECTED : State.UNAVAILABLE, CommandException.reason(e));
+      return failed(isRejected ? State.REJECTED : State.UNAVAILABLE, CommandException.reason(e), e);
     } catch (IOException e) {
       if (!isDiskFailing && !Thread.currentThread().isInterrupted()) {
-        shared.notes().accept("warning: cannot write the log, and will keep trying: " + e);
+        shared
+            .notes()
+            .accept(
+                "warning: cannot write the log, and will keep trying. If the disk is full, add space or lower --keep: "
+                    + e);
       }
       isDiskFailing = true;
       return RETRY_DELAY.multipliedBy(5);
@@ -110,31 +115,34 @@ final class LogSource {
               .formatted(
                   endpoint,
                   Long.toUnsignedString(reply.getEpoch()),
-                  Long.toUnsignedString(shared.copy().epoch())));
+                  Long.toUnsignedString(shared.copy().epoch())),
+          null);
     }
     if (!status.problem().isEmpty()) {
       shared.notes().accept(endpoint + " responds again");
     }
-    status = new Status(State.SERVING, "", reply.getReady() ? reply.getEndpointsList() : List.of());
+    status =
+        new Status(
+            State.SERVING, "", null, reply.getReady() ? reply.getEndpointsList() : List.of());
     shared.copy().add(endpoint, reply, shared.servers());
     isDiskFailing &= reply.getEntriesCount() == 0;
     if (reply.getEntriesCount() > 0
         && reply.getFirstIndex() + reply.getEntriesCount() <= reply.getAppliedIndex()) {
       return Duration.ZERO;
     }
-    if (!reply.getReady()) {
-      // The server may be cut off, and a load balancer would choose another.
+    if (!reply.getReady() || LogCopy.isPurged(reply)) {
+      // A load balancer may choose a better server next time.
       disconnect();
       return RETRY_DELAY;
     }
     return INTERVAL;
   }
 
-  private Duration failed(State state, String problem) {
+  private Duration failed(State state, String problem, @Nullable KvException failure) {
     if (state != status.state() && !Thread.currentThread().isInterrupted()) {
       shared.notes().accept("warning: " + problem);
     }
-    status = new Status(state, problem, List.of());
+    status = new Status(state, problem, failure, List.of());
     disconnect();
     return RETRY_DELAY;
   }

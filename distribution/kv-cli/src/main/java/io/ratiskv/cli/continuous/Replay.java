@@ -12,6 +12,7 @@ import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,16 +49,17 @@ public final class Replay implements Closeable {
    * Loads the newest full backup before a point.
    *
    * @param before null for the end of the log
+   * @param notes receives warnings and the progress
    * @throws PointException if there is no such backup, or it is corrupt
    */
   public static Replay before(
       BackupDirectory directory,
       @Nullable Point before,
       ReplayState.Storage storage,
-      LongSteps steps)
+      Consumer<String> notes)
       throws IOException {
-    Limit limit = Limit.of(directory, before);
-    return from(directory, newestBefore(directory, limit), limit, storage, steps);
+    Limit limit = Limit.of(directory, before, notes);
+    return from(directory, newestBefore(directory, limit), limit, storage, new LongSteps(notes));
   }
 
   /**

@@ -24,6 +24,9 @@ final class TimeSearch {
   /** What a search found. The index is {@link Long#MAX_VALUE} if it is beyond the end. */
   record Result(Outcome outcome, long index) {}
 
+  /** The clocks of two leaders may differ by this much without a warning. */
+  private static final long MAX_SKEW_MILLIS = 1000;
+
   private final long millis;
   private long lastIndex = -1;
 
@@ -43,6 +46,37 @@ final class TimeSearch {
       }
     }
     return new Result(Outcome.BEYOND_END, Long.MAX_VALUE);
+  }
+
+  /**
+   * Returns whether an entry after {@code index} is clearly earlier than a time. Looks at the rest
+   * of that entry's file, at the newest file, and at the headers between them.
+   */
+  static boolean returnsTo(BackupDirectory directory, long index, long millis) throws IOException {
+    long earlier = millis - MAX_SKEW_MILLIS;
+    List<LogFile> files = directory.logsFrom(index);
+    for (int i = 0; i < files.size(); i++) {
+      try (LogFile.Reader reader = files.get(i).open()) {
+        if (i > 1 && isBefore(reader.header().previousMillis(), earlier)) {
+          return true;
+        }
+        boolean isRead = i == 0 || i == files.size() - 1;
+        for (LogRecord found = isRead ? reader.next() : null;
+            found != null;
+            found = reader.next()) {
+          if (found.frame().lastIndex() > index && isBefore(found.frame().millis(), earlier)) {
+            return true;
+          }
+        }
+      } catch (DamagedLogException e) {
+        // A replay reports the damage if it matters.
+      }
+    }
+    return false;
+  }
+
+  private static boolean isBefore(long millis, long limit) {
+    return millis != 0 && millis < limit;
   }
 
   /** Returns the position of the last file that is known to have only earlier times, or 0. */

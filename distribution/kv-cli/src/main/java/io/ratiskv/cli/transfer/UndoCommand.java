@@ -78,7 +78,7 @@ public final class UndoCommand implements Callable<Integer> {
     try (InputStream file = isInput ? null : Files.newInputStream(path);
         TemporaryCopy copy = TemporaryCopy.of(file == null ? shell.in() : file)) {
       Progress progress = new Progress(shell, lines -> "validated " + lines + " lines so far");
-      return undo(UndoPlan.of(TextFile.of(copy.path(), null), progress), name).number();
+      return undo(UndoPlan.of(text(copy.path(), name), progress), name).number();
     } catch (BadFileException e) {
       throw rejected(name + ", " + e.getMessage(), e);
     } catch (NoSuchFileException e) {
@@ -91,6 +91,16 @@ public final class UndoCommand implements Callable<Integer> {
           "the keys do not fit in a heap of %d MiB. Set -Xmx in KV_JAVA_OPTS, and run the undo again"
               .formatted(Runtime.getRuntime().maxMemory() >> 20),
           e);
+    }
+  }
+
+  private static TextFile text(Path file, String name) throws IOException {
+    try {
+      return TextFile.of(file, null);
+    } catch (BadFileException e) {
+      // The rest of the message is advice for an import.
+      String cause = String.valueOf(e.getMessage()).replaceFirst("\\. .*", "");
+      throw rejected(name + ", " + cause + ". Save the output of 'kv history --json' as UTF-8", e);
     }
   }
 
@@ -189,6 +199,7 @@ public final class UndoCommand implements Callable<Integer> {
         + " "
         + restored
         + part(pass.count(Verdict.DONE), "already as before")
+        + part(pass.count(Verdict.EXPIRED), "expired and not revived")
         + part(pass.count(Verdict.CHANGED), "changed since")
         + part(pass.count(Verdict.LEASED), "with a lease");
   }

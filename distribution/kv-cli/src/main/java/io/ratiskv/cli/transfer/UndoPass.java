@@ -30,6 +30,8 @@ final class UndoPass {
     RESTORE,
     /** The key already has its earlier value, as it does after an undo. */
     DONE,
+    /** The key is gone, and its earlier TTL has run out. */
+    EXPIRED,
     CHANGED,
     /** The key has a lease, or had one before the changes. */
     LEASED
@@ -127,7 +129,7 @@ final class UndoPass {
     }
     boolean shouldExist = ttlMillis(first) > 0;
     if (!shouldExist && !current.found()) {
-      return Verdict.DONE;
+      return first.previousVersion() == 0 ? Verdict.DONE : Verdict.EXPIRED;
     }
     // The version comes first, because a change may have replaced only the TTL.
     if (current.version() == target.expectedVersion()) {

@@ -84,6 +84,28 @@ class HistoryCommandTest {
   }
 
   @Test
+  void anEndAfterTheLastEntryStillAppliesToALogThatGrows() throws IOException {
+    cluster.write(put("a", "1"));
+    List<Long> versions = new ArrayList<>();
+    Point until = new Point(Recording.START + 30_000, true);
+    History history =
+        new History(
+            BackupDirectory.list(directory),
+            KeyRange.ALL,
+            null,
+            until,
+            change -> versions.add(change.version()),
+            note -> {});
+    cluster.write(put("a", "2"));
+    cluster.wallMillis += 60_000;
+    cluster.write(put("a", "3"));
+
+    history.run(new ReplayState.Storage(Long.MAX_VALUE, directory), LongSteps.logged());
+
+    assertThat(versions).containsExactly(1L, 2L);
+  }
+
+  @Test
   void aTransactionHasOneLineForEachKeyThatItLeavesChanged() throws IOException {
     cluster.write(
         put("a", "old"),
@@ -152,7 +174,8 @@ class HistoryCommandTest {
               String old = previous == null ? "" : previous.toByteString().toStringUtf8();
               String now = change.value().toByteString().toStringUtf8();
               found.add((now + " replaced " + old).replace(filler, ""));
-            })
+            },
+            note -> {})
         .run(small, LongSteps.logged());
 
     assertThat(found).isEqualTo(expected);

@@ -99,6 +99,16 @@ class LogCopyTest {
   }
 
   @Test
+  void oneEndpointDoesNotBeginAGapWhileOtherMembersHaveNotBeenAsked() throws IOException {
+    try (LogCopy copy = resume()) {
+      var purged = cluster.purged(4).toBuilder().addAllEndpoints(SERVERS).build();
+      copy.add("balancer", purged, List.of("balancer"));
+
+      assertThat(copy.nextIndex()).isEqualTo(4);
+    }
+  }
+
+  @Test
   void aServerWithAnotherEpochOrAnotherPastIsNotCopied() throws IOException {
     try (LogCopy copy = resume()) {
       assertThat(copy.admits(Recording.EPOCH + 1)).isFalse();

@@ -106,6 +106,20 @@ class PointsTest {
   }
 
   @Test
+  void aClockThatWasAheadAndReturnedCausesAWarning() throws IOException {
+    cluster.write(put("a", "1"), put("a", "2"));
+    cluster.wallMillis += 3_600_000;
+    cluster.write(put("a", "3"));
+    cluster.wallMillis -= 3_600_000;
+    cluster.write(put("a", "4"), put("a", "5"), put("a", "6"));
+
+    assertThat(cluster.kv("export --backup", "--before", second(6)).err())
+        .contains("clock went backwards", "stopped at version 2");
+    assertThat(cluster.kv("export --backup", "--before", second(2)).err())
+        .doesNotContain("warning");
+  }
+
+  @Test
   void onlyVersionsAddressTheEntriesOfAnOlderLeader() throws IOException {
     cluster.wallMillis = 0;
     cluster.write(put("a", "1"), put("a", "2"));
@@ -218,9 +232,11 @@ class PointsTest {
       altered[i] ^= 0x10;
       Files.write(file, altered);
       assertThat(cluster.exportError()).as("byte %d", i).contains(file + " is corrupt", "nearest");
+      Files.write(file, Arrays.copyOf(whole, i));
       if (i >= firstRecordEnd) {
-        Files.write(file, Arrays.copyOf(whole, i));
         assertThat(cluster.export()).isEqualTo("a=1");
+      } else {
+        assertThat(cluster.exportError()).contains(file + " is corrupt");
       }
     }
   }
