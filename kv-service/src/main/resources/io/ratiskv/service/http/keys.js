@@ -2,12 +2,15 @@
 // Keys and values are untrusted bytes: they are shown as text, never as HTML.
 
 const LISTED = 100, SEARCHED_PAGES = 20, SHOWN_BYTES = 4096, ATTEMPTS = 4, DATA_TIMEOUT = 35000, KEEP_TTL_LEVEL = 5;
-let searches = 0, opened = null;
+const SEPARATORS = [..."/#:"].map(c => c.charCodeAt(0)), MAX_KEY_BYTES = 4096;
+// "listed" is the prefix that is being shown; null for a search anywhere.
+let searches = 0, opened = null, listed = null;
 
 const hex = bytes => Array.from(bytes, b => b.toString(16).padStart(2, "0"));
 const bytesOf = entry => entry.key !== undefined ? new TextEncoder().encode(entry.key)
   : Uint8Array.from(atob(entry.keyBase64), c => c.charCodeAt(0));
-const address = key => "kv/" + hex(key).map(h => "%" + h).join("");
+const encoded = bytes => hex(bytes).map(h => "%" + h).join("");
+const address = key => "kv/" + encoded(key);
 const note = (text, isBad) => { say("note", text); place("note").className = isBad ? "bad" : ""; };
 const noteFailure = e => note("This server is not responding: " + e.message, true);
 
@@ -28,45 +31,104 @@ function dump(bytes) {
 
 const label = key => textOf(key) ?? "bytes " + dump(key);
 
-function showKey(entry) {
-  const button = document.createElement("button"), key = bytesOf(entry);
+function showRow(name, remark, action) {
+  const button = document.createElement("button");
   button.type = "button";
-  button.appendChild(document.createElement("code")).textContent = label(key);
-  button.appendChild(document.createElement("span")).textContent = "version " + entry.version;
-  button.addEventListener("click", () => open(key).catch(noteFailure));
+  button.appendChild(document.createElement("code")).textContent = label(name);
+  button.appendChild(document.createElement("span")).textContent = remark;
+  button.addEventListener("click", () => action().catch(noteFailure));
   place("found").appendChild(button);
 }
 
-// Lists keys by prefix, or scans a limited number of pages for keys that contain the text.
-async function search(from) {
-  const number = ++searches, text = place("wanted").value, anywhere = place("anywhere").checked;
-  let next = from || "kv/?" + new URLSearchParams({ prefix: anywhere ? "" : text, limit: anywhere ? 1000 : LISTED });
-  let found = 0, looked = 0;
-  if (!from) place("found").replaceChildren();
-  note(anywhere ? "Looking …" : "");
-  for (let page = 0; next && found < LISTED && page < SEARCHED_PAGES; page++) {
-    const answer = await request(next, DATA_TIMEOUT);
-    if (number !== searches) return;
-    if (!answer.ok) {
-      note(await answer.text(), true);
-      return;
-    }
-    const part = await answer.json();
-    for (const entry of part.entries) {
-      looked++;
-      if (anywhere && !label(bytesOf(entry)).includes(text)) continue;
-      found++;
-      showKey(entry);
-    }
-    next = part.next && part.next.slice(1);
-    if (!anywhere) break;
-  }
-  place("more").hidden = !next;
-  place("more").onclick = () => lookFor(next);
-  note(place("found").childElementCount === 0 ? "No key found" + (anywhere ? " among " + whole(looked) : "") + "." : "");
+const showKey = entry => showRow(bytesOf(entry), "version " + entry.version, () => open(bytesOf(entry)));
+
+// Returns the key up to the end of the part that begins at "start", as "kv du" splits it; null if that part has no separator.
+function folderOf(key, start) {
+  const end = key.findIndex((byte, i) => i > start && SEPARATORS.includes(byte));
+  return end < 0 ? null : key.slice(0, end + 1);
 }
 
-const lookFor = from => search(from).catch(noteFailure);
+const isIn = (key, folder) => !!folder && folder.every((byte, i) => key[i] === byte);
+
+function parentOf(prefix) {
+  let parent = new Uint8Array();
+  for (let next; (next = folderOf(prefix, parent.length)) && next.length < prefix.length;) parent = next;
+  return parent;
+}
+
+// Returns a page of keys; null after a failure, or if a newer search has begun.
+async function fetchPage(url, number) {
+  const answer = await request(url, DATA_TIMEOUT), body = await answer.text();
+  if (number !== searches) return null;
+  if (!answer.ok) note(body, true);
+  return answer.ok ? JSON.parse(body) : null;
+}
+
+function offerMore(action) {
+  place("more").hidden = !action;
+  place("more").onclick = () => {
+    offerMore(null);
+    action().catch(noteFailure);
+  };
+}
+
+// Lists the keys and folders under a prefix. It skips the rest of each folder, so a folder usually costs one request at most.
+async function browse(prefix, after = new Uint8Array(), folder = null) {
+  const number = ++searches;
+  for (let rows = 0, pages = 0; after && rows < LISTED && pages < LISTED; pages++) {
+    const page = await fetchPage(`kv/?prefix=${encoded(prefix)}&after=${encoded(after)}&limit=${LISTED}`, number);
+    if (!page) return;
+    const keys = page.entries.map(bytesOf);
+    keys.forEach((key, i) => {
+      if (isIn(key, folder)) return;
+      const own = folder = folderOf(key, prefix.length);
+      const hasOthers = own && (i + 1 < keys.length ? isIn(keys[i + 1], own) : page.next);
+      if (hasOthers) showRow(own, "folder", () => enter(own)); else showKey(page.entries[i]);
+      rows++;
+    });
+    const last = keys.at(-1), skips = page.next && folder && folder.length < MAX_KEY_BYTES && last[folder.length] !== 0xff;
+    after = skips ? Uint8Array.of(...folder, 0xff) : page.next && last;
+  }
+  offerMore(after && (() => browse(prefix, after, folder)));
+  note(place("found").childElementCount === 0 ? "No key found." : "");
+}
+
+function begin(prefix) {
+  listed = prefix;
+  place("found").replaceChildren();
+  place("up").hidden = !prefix?.length;
+  offerMore(null);
+  note(prefix ? "" : "Looking …");
+}
+
+function enter(prefix) {
+  place("wanted").value = textOf(prefix) ?? "";
+  begin(prefix);
+  return browse(prefix);
+}
+
+// Scans a limited number of pages for keys that contain the text.
+async function search(text, next = "kv/?prefix=&limit=1000") {
+  const number = ++searches;
+  let found = 0, looked = 0;
+  for (let pages = 0; next && found < LISTED && pages < SEARCHED_PAGES; pages++) {
+    const page = await fetchPage(next, number);
+    if (!page) return;
+    const matches = page.entries.filter(entry => label(bytesOf(entry)).includes(text));
+    matches.forEach(showKey);
+    found += matches.length;
+    looked += page.entries.length;
+    next = page.next && page.next.slice(1);
+  }
+  offerMore(next && (() => search(text, next)));
+  note(place("found").childElementCount === 0 ? "No key found among " + whole(looked) + "." : "");
+}
+
+function lookFor() {
+  const text = place("wanted").value, prefix = place("anywhere").checked ? null : new TextEncoder().encode(text);
+  begin(prefix);
+  return (prefix ? browse(prefix) : search(text)).catch(noteFailure);
+}
 
 const lifetime = expiry => expiry === "lease" ? ", has a lease: read-only, because a write could break a lock"
   : expiry > 0 ? ", expires in " + duration(1000 * expiry) : "";
@@ -134,6 +196,7 @@ async function change(method) {
 }
 
 place("search").addEventListener("submit", event => { event.preventDefault(); lookFor(); });
+place("up").addEventListener("click", () => enter(parentOf(listed)).catch(noteFailure));
 place("new").addEventListener("click", () => open(null));
 place("entry").addEventListener("submit", event => { event.preventDefault(); if (!place("save").hidden) change("PUT"); });
 place("delete").addEventListener("click", () => {

@@ -23,8 +23,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -122,6 +124,24 @@ class StatusPageTest {
 
     assertThat(browser.text("words")).startsWith("DIGESTS DIFFER: n2 and n1 at index 77");
     assertThat(page).contains("role=\"status\" class=\"bad\"");
+  }
+
+  @Test
+  void busyServersShowTheDigestThatWasComparedInsteadOfTheirLatest() throws Exception {
+    render(() -> cluster(leader(1).build(), follower("n2", 5).build(), null));
+
+    responses =
+        () ->
+            cluster(
+                leader(2).setDigestIndex(90).setDigest(0x111L).build(),
+                follower("n2", 5).setDigestIndex(89).setDigest(0x222L).build(),
+                follower("n3", 5).setDigestIndex(88).setDigest(0x333L).build());
+
+    browser.awaitText("servers", "not compared");
+    assertThat(browser.text("words")).contains("digests agree, last compared at index 77");
+    assertThat(
+            browser.evaluate("[...place('servers').rows].map(r => r.lastChild.textContent) + ''"))
+        .isEqualTo("0000000000000abc77,0000000000000abc77,not compared");
   }
 
   @Test
@@ -237,6 +257,42 @@ class StatusPageTest {
       assertThat(browser.evaluate("place('save').hidden && place('value').readOnly"))
           .isEqualTo("true");
     }
+  }
+
+  @Test
+  void keysOpenByFolderHoweverLargeTheFirstFolderIs(@TempDir Path data) throws Exception {
+    List<Member.Endpoint> ports =
+        FreePorts.next(3).stream().map(port -> new Member.Endpoint("127.0.0.1", port)).toList();
+    Member self = new Member("n1", ports.get(0), ports.get(1));
+    ServerConfig config =
+        ServerConfig.builder("test", "n1", List.of(self), data).http(ports.get(2)).build();
+    String endpoint = self.client().toString();
+    try (KvServer real = KvServer.start(config, (reason, message, cause) -> fail(message, cause));
+        DataApi api = new DataApi(KvClient.builder().endpoints(endpoint));
+        KvClient kv = KvClient.builder().endpoints(endpoint).build()) {
+      real.serve(api);
+      IntStream.range(0, 350)
+          .mapToObj(i -> kv.async().put("orders/acme#" + i, "x"))
+          .toList()
+          .forEach(CompletableFuture::join);
+      for (String key : List.of("orders/zeta#1", "orders/zeta#2", "plain", "single/key")) {
+        kv.put(key, "x");
+      }
+      browser.open(ports.get(2).port());
+
+      awaitRows("orders/,plain,single/key;");
+      browser.evaluate("place('found').firstChild.click()");
+      awaitRows("orders/acme#,orders/zeta#;");
+      browser.evaluate("place('found').lastChild.click()");
+      awaitRows("orders/zeta#1,orders/zeta#2;");
+      browser.evaluate("place('up').click()");
+      awaitRows("orders/acme#,orders/zeta#;");
+    }
+  }
+
+  private static void awaitRows(String names) {
+    browser.awaitValue(
+        "[...document.querySelectorAll('#found code')].map(c => c.textContent) + ';'", names);
   }
 
   private static void openTheKey(String about) {
