@@ -43,6 +43,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.job }} is overloaded and rejects requests"
+          description: "Run kv top to find the busiest clients and keys; see docs/troubleshooting.md#it-is-slow"
       - alert: RatisKvSlowDisk
         expr: histogram_quantile(0.99, sum by (le, instance) (rate(ratis_log_worker_sync_seconds_bucket[5m]))) > 0.1
         for: 10m
@@ -71,18 +72,21 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }}: writes wait for the database for {{ $value | humanizePercentage }} of the time"
+          description: "Run kv top to find the busiest clients and keys; see docs/troubleshooting.md#it-is-slow"
       - alert: RatisKvHeap
         expr: ratiskv_data_bytes > 0.8 * ratiskv_data_bytes_limit
         for: 10m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }}: the store holds {{ $value }} bytes, over 80 % of max-data"
+          description: "Run kv du to find the largest prefixes; see docs/troubleshooting.md#the-store-is-full"
       - alert: RatisKvStoreFull
         expr: ratiskv_store_full == 1 and on (job, instance) ratiskv_role{role="leader"} == 1
         for: 1m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.job }}: the store is full; writes beyond max-data are rejected"
+          description: "Run kv du to find the largest prefixes; see docs/troubleshooting.md#the-store-is-full"
       - alert: RatisKvBackupOld
         # For daily backups. The range covers a server that sent the last one and is now down or replaced.
         expr: time() - max by (job) (max_over_time(ratiskv_backup_last_timestamp_seconds[25h])) > 25 * 3600
@@ -108,12 +112,14 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} sessions; over 80 % of the limit"
+          description: "Run kv clients to see who is connected; see docs/troubleshooting.md#finding-the-culprit"
       - alert: RatisKvLeases
         expr: ratiskv_leases > 0.8 * ratiskv_leases_limit
         for: 10m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} leases; over 80 % of the limit"
+          description: "Run kv clients and kv leases to find the holders; see docs/troubleshooting.md#the-lock-is-stuck"
       - alert: RatisKvCertificateReload
         expr: ratiskv_certificate_reload_failed == 1
         for: 5m

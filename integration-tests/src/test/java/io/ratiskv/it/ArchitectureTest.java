@@ -98,6 +98,7 @@ class ArchitectureTest {
           .layer("security", "storage")
           .layer("config", "metrics")
           .layer("commit", "grpc")
+          .layer("diagnostics")
           .layer("client", "readindex", "relay")
           .layer("bootstrap", "monitor")
           .layer("admin", "http")

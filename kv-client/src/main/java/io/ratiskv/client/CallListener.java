@@ -20,7 +20,10 @@ public interface CallListener {
     INCREMENT,
     TRANSACTION,
     GET,
-    /** A read of several keys. */
+    /**
+     * A read of several keys, or a whole call of {@link KvClient#read}, including its wait for a
+     * turn and its function. That ends as {@link End#NOT_APPLIED} if the function throws.
+     */
     GET_ALL,
     RESOLVE,
     EXPIRE,

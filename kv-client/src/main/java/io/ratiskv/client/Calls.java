@@ -114,6 +114,10 @@ final class Calls {
     CallReport.conflict(shared.listener());
   }
 
+  CallReport startReport(Kind kind) {
+    return new CallReport(kind, shared.listener(), shared.tracer());
+  }
+
   CallReport startTransactReport() {
     return CallReport.ofTransact(shared.tracer());
   }
@@ -128,7 +132,7 @@ final class Calls {
   }
 
   <A, R> KvFuture<R> submit(Kind kind, PendingCall<A> call, Function<A, R> result) {
-    return submit(kind, new CallReport(kind, shared.listener(), shared.tracer()), call, result);
+    return submit(kind, startReport(kind), call, result);
   }
 
   <A, R> KvFuture<R> submit(

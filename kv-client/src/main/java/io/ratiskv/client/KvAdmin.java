@@ -318,7 +318,7 @@ public final class KvAdmin implements AutoCloseable {
     closed = true;
   }
 
-  private <R> R invoke(String endpoint, Function<AdminBlockingStub, R> rpc) {
+  <R> R invoke(String endpoint, Function<AdminBlockingStub, R> rpc) {
     return invoke(parse(endpoint).relay(), rpc);
   }
 

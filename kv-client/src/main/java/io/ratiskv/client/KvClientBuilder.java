@@ -9,6 +9,7 @@ import io.ratiskv.client.internal.leader.Tuning;
 import io.ratiskv.client.internal.net.Channels;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.client.internal.net.GrpcTransport;
+import io.ratiskv.client.internal.net.TlsFiles;
 import io.ratiskv.client.internal.net.Transport;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.TypedText;
@@ -33,7 +34,10 @@ public final class KvClientBuilder {
   private @Nullable Executor callbackExecutor;
   private @Nullable CallListener callListener;
   private @Nullable CallTracer callTracer;
-  private Supplier<Transport> transport = () -> new GrpcTransport(Channels.PLAIN);
+  private @Nullable String name;
+  private @Nullable TlsFiles tls;
+  private Supplier<Transport> transport =
+      () -> new GrpcTransport(new Channels(tls, ClientName.header(name)));
   private Tuning tuning = Tuning.DEFAULT;
 
   KvClientBuilder() {}
@@ -75,10 +79,21 @@ public final class KvClientBuilder {
     return this;
   }
 
+  /**
+   * Sets the name under which operators see this client in {@code kv clients}, {@code kv top} and
+   * {@code kv leases}. It need not be unique, and grants no access. Only the first 128 characters
+   * are sent. Default: the process id and the host, such as {@code 4711@web-3}.
+   *
+   * @throws IllegalArgumentException if the name is blank
+   */
+  public KvClientBuilder name(String name) {
+    this.name = ClientName.check(name);
+    return this;
+  }
+
   /** Enables TLS with these files. Default: plaintext. */
   public KvClientBuilder tls(Tls files) {
-    Channels channels = new Channels(requireNonNull(files, "files").files());
-    transport = () -> new GrpcTransport(channels);
+    tls = requireNonNull(files, "files").files();
     return this;
   }
 

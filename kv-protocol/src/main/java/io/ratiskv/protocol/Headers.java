@@ -22,6 +22,17 @@ public final class Headers {
   /** The cluster name that the caller expects, like {@link #EPOCH}. Ignored before 0.5.0. */
   public static final Metadata.Key<String> CLUSTER = key("kv-cluster");
 
+  /**
+   * Identifies a client to operators: a random ID, the release of its library, and its
+   * percent-encoded name, separated by spaces. Ignored before 0.8.0.
+   */
+  public static final Metadata.Key<String> CLIENT = key("kv-client");
+
+  /**
+   * Sent with {@link #CALLER}: the client's address, as {@code host:port}. Ignored before 0.8.0.
+   */
+  public static final Metadata.Key<String> ADDRESS = key("kv-address");
+
   private Headers() {}
 
   private static Metadata.Key<String> key(String name) {

@@ -30,6 +30,8 @@ import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.ExpiryTrigger;
 import io.ratiskv.service.commit.FleetLimits;
 import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.service.diagnostics.DiagnosticsHandler;
+import io.ratiskv.service.grpc.CallOrigin;
 import io.ratiskv.service.grpc.ClientPort;
 import io.ratiskv.service.grpc.ClusterCheck;
 import io.ratiskv.service.grpc.ReplyMemory;
@@ -79,6 +81,7 @@ public final class KvService implements AutoCloseable {
   private final ReadIndex readIndex;
   private final Scans scans;
   private final Watches watches;
+  private final DiagnosticsHandler diagnostics;
   private final LeadershipTransfer leadershipTransfer;
   private final DiskUsage disk;
   private final MemberDisks memberDisks;
@@ -151,6 +154,7 @@ public final class KvService implements AutoCloseable {
             identity, () -> cluster.get().epoch(), committer, sessions, scans, watches, security);
 
     // Monitoring
+    diagnostics = new DiagnosticsHandler(committer, clients.clients());
     disk = new DiskUsage(raft);
     memberDisks = new MemberDisks(raft, () -> disk.sizes().space(), outgoing, cluster);
     UnreachablePeers silent = new UnreachablePeers(raft);
@@ -211,6 +215,7 @@ public final class KvService implements AutoCloseable {
             health::check,
             sessions::check,
             clients::announceLeader,
+            clients.clients()::check,
             snapshots::check,
             new ExpiryTrigger(() -> raft.state().nextExpiryMillis(), committer)::check,
             silent::check,
@@ -231,7 +236,8 @@ public final class KvService implements AutoCloseable {
             .addTransportFilter(relay)
             .intercept(new ClusterCheck(cluster))
             .intercept(replies)
-            .addService(ServerInterceptors.intercept(clients, relay))
+            .addService(ServerInterceptors.intercept(clients, CallOrigin.interceptor(), relay))
+            .addService(ServerInterceptors.intercept(diagnostics, relay))
             .addService(ServerInterceptors.intercept(admin, relay))
             .addService(new PeerHandler(raft, gate))
             .build();
@@ -347,5 +353,6 @@ public final class KvService implements AutoCloseable {
     readIndex.close();
     scans.close();
     watches.close();
+    diagnostics.close();
   }
 }

@@ -29,6 +29,10 @@ import io.ratiskv.cli.data.WriteCommands.IncrementCommand;
 import io.ratiskv.cli.data.WriteCommands.PutCommand;
 import io.ratiskv.cli.dev.BenchCommand;
 import io.ratiskv.cli.dev.DevCommand;
+import io.ratiskv.cli.diagnose.ClientsCommand;
+import io.ratiskv.cli.diagnose.DuCommand;
+import io.ratiskv.cli.diagnose.LeasesCommand;
+import io.ratiskv.cli.diagnose.TopCommand;
 import io.ratiskv.cli.server.EventLoops;
 import io.ratiskv.cli.server.RedisCommand;
 import io.ratiskv.cli.server.RejoinCommand;
@@ -122,6 +126,10 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
     add(CommandGroup.DATA, "shell", () -> new InteractiveCommand().in(shell, clients));
 
     add(CommandGroup.CLUSTER, "status", () -> new StatusCommand(shell));
+    add(CommandGroup.CLUSTER, "du", () -> new DuCommand().in(shell, clients));
+    add(CommandGroup.CLUSTER, "clients", () -> new ClientsCommand(shell));
+    add(CommandGroup.CLUSTER, "top", () -> new TopCommand(shell));
+    add(CommandGroup.CLUSTER, "leases", () -> new LeasesCommand(shell));
     add(CommandGroup.CLUSTER, "snapshot", () -> new SnapshotCommand(shell));
     add(CommandGroup.CLUSTER, "member", () -> new MemberCommand(shell));
     add(CommandGroup.CLUSTER, "backup", () -> new BackupCommand(shell));

@@ -32,8 +32,20 @@ public class KvAutoConfiguration {
   @Scope("prototype")
   @ConditionalOnMissingBean
   KvClientBuilder kvClientBuilder(
-      KvProperties properties, ObjectProvider<MeterRegistry> metrics, ClientTracing tracing) {
+      KvProperties properties,
+      ObjectProvider<MeterRegistry> metrics,
+      ClientTracing tracing,
+      Environment environment) {
     KvClientBuilder builder = properties.builder();
+    // The binder leaves an unresolved placeholder as it is, where getProperty would throw.
+    Binder.get(environment)
+        .bind("spring.application.name", String.class)
+        .ifBound(
+            name -> {
+              if (!name.isBlank()) {
+                builder.name(name);
+              }
+            });
     metrics.ifUnique(registry -> builder.callListener(new MicrometerCallListener(registry)));
     return builder.callTracer(tracing.tracer());
   }

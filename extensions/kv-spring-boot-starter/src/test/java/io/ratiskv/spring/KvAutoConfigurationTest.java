@@ -54,6 +54,16 @@ class KvAutoConfigurationTest {
   }
 
   @Test
+  void theClientHasTheApplicationsName() {
+    runner
+        .withPropertyValues("spring.application.name=shop")
+        .run(
+            context ->
+                assertThat(context.getBean(KvClientBuilder.class))
+                    .hasFieldOrPropertyWithValue("name", "shop"));
+  }
+
+  @Test
   void anApplicationCanDefineItsOwnClient() {
     try (KvClient own = KvClient.builder().endpoints("kv1:7001").build()) {
       runner

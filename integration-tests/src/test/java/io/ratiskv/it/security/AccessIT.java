@@ -11,13 +11,18 @@ import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvFuture;
 import io.ratiskv.client.KvMap;
+import io.ratiskv.client.Lease;
 import io.ratiskv.client.MapScan;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.client.Outcome;
 import io.ratiskv.client.RequestId;
 import io.ratiskv.client.ServerStatus;
+import io.ratiskv.client.Tls;
+import io.ratiskv.internal.OperatorCalls;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.process.ServerProcess;
+import io.ratiskv.protocol.v1.DiagnosticsGrpc;
+import io.ratiskv.protocol.v1.ListLeasedKeysRequest;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -254,6 +259,37 @@ class AccessIT {
       assertThat(answers).anyMatch(answer -> answer.contains("belongs to another principal"));
       assertThat(answers).noneMatch(answer -> answer.contains("Applied"));
       first.put("shared/session", "2");
+    }
+  }
+
+  @Test
+  void sizesObeyTheAccessRulesAndOnlyAnAdministratorSeesTheHoldersOfLeases() throws IOException {
+    OperatorCalls<KvClient, KvAdmin> calls = OperatorCalls.get();
+    var method = DiagnosticsGrpc.getListLeasedKeysMethod();
+    var request = ListLeasedKeysRequest.newBuilder().setLimit(100).build();
+    Tls tenant = files.client(files.clients, "client", "acme");
+    try (KvClient kv = servers.client(tenant);
+        KvAdmin denied = servers.admin(tenant);
+        KvAdmin admin = servers.admin(files.client(files.clients, "admin", "oncall"));
+        Lease lease = kv.lease(Duration.ofMinutes(1))) {
+      kv.put("orders/acme#lock", "secret", lease);
+      List<Integer> sizes = new ArrayList<>();
+      calls.scanSizes(kv, "orders/acme#lock", (key, size) -> sizes.add(size));
+      assertThat(sizes).containsExactly(6);
+      assertDenied(() -> calls.scanSizes(kv, "orders/", (key, size) -> {}));
+
+      // The followers relay the call.
+      for (ServerProcess server : servers.all()) {
+        assertDenied(() -> calls.call(denied, server.endpoint(), method, request));
+        Eventually.eventually(
+            "the holder is listed",
+            () ->
+                assertThat(calls.call(admin, server.endpoint(), method, request).getRowsList())
+                    .anyMatch(
+                        row ->
+                            row.getConnected()
+                                && row.getClient().getPrincipal().equals("client/acme")));
+      }
     }
   }
 

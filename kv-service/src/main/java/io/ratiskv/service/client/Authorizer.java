@@ -6,6 +6,7 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.ratis.Raft;
 import io.ratiskv.service.commit.Refusals;
+import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.service.security.AccessRules;
 import io.ratiskv.service.security.Action;
 import io.ratiskv.service.security.Principal;
@@ -32,6 +33,7 @@ final class Authorizer {
   private final Raft raft;
   private final Quotas quotas;
   private final Quotas.Kind kind;
+  private final Client client;
   private final AtomicBoolean hasEnded = new AtomicBoolean();
 
   /** Null if the principal has too many open streams. */
@@ -48,12 +50,28 @@ final class Authorizer {
       Raft raft,
       Quotas quotas,
       Quotas.Kind kind) {
+    this(principal, rules, raft, quotas, kind, Client.UNLISTED);
+  }
+
+  Authorizer(
+      Principal principal,
+      Supplier<AccessRules> rules,
+      Raft raft,
+      Quotas quotas,
+      Quotas.Kind kind,
+      Client client) {
+    this.client = client;
     this.kind = kind;
     this.principal = principal;
     this.rules = rules;
     this.raft = raft;
     this.quotas = quotas;
     this.use = quotas.begin(principal, kind);
+  }
+
+  /** Returns the client that the call is attributed to. */
+  Client client() {
+    return client;
   }
 
   void end() {

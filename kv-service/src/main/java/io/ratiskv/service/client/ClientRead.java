@@ -7,6 +7,7 @@ import io.ratiskv.service.client.RequestMetrics.Kind;
 import io.ratiskv.service.client.RequestMetrics.Outcome;
 import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.commit.Request;
+import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.statemachine.core.KvState;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -17,6 +18,7 @@ import java.util.function.LongSupplier;
  * @param isStale whether it is served from the local state, without a leadership check
  * @param denied the positions of the keys that the client may not read
  * @param clusterMillis supplies the cluster time, to compute the remaining TTL of expiring keys
+ * @param sender the client that the read is attributed to
  * @param arrivedNanos the arrival time, from {@link System#nanoTime}
  */
 record ClientRead(
@@ -25,6 +27,7 @@ record ClientRead(
     boolean isStale,
     Set<Integer> denied,
     LongSupplier clusterMillis,
+    Client sender,
     int bytes,
     long arrivedNanos)
     implements Request.ReadOnly {
@@ -34,7 +37,25 @@ record ClientRead(
       boolean isStale,
       Set<Integer> denied,
       LongSupplier clusterMillis) {
-    this(stream, read, isStale, denied, clusterMillis, read.getSerializedSize(), System.nanoTime());
+    this(stream, read, isStale, denied, clusterMillis, Client.UNLISTED);
+  }
+
+  ClientRead(
+      ClientStream stream,
+      Read read,
+      boolean isStale,
+      Set<Integer> denied,
+      LongSupplier clusterMillis,
+      Client sender) {
+    this(
+        stream,
+        read,
+        isStale,
+        denied,
+        clusterMillis,
+        sender,
+        read.getSerializedSize(),
+        System.nanoTime());
   }
 
   /** A stale read counts as a scan, which is what older clients send for it. */

@@ -12,8 +12,10 @@ import io.ratiskv.service.client.RequestMetrics.Outcome;
 import io.ratiskv.service.commit.DataLimit;
 import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.commit.Request;
+import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.statemachine.core.Reply;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
@@ -23,6 +25,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
  *
  * @param isDiskFull returns whether a nearly full disk has lowered the data limit
  * @param diskFullReason names the server with that disk
+ * @param observer is told the reply, unless the whole request is rejected
  * @param arrivedNanos the arrival time, from {@link System#nanoTime}
  */
 record ClientWrite(
@@ -32,6 +35,7 @@ record ClientWrite(
     long lingerNanos,
     BooleanSupplier isDiskFull,
     Supplier<String> diskFullReason,
+    Consumer<Reply> observer,
     int bytes,
     long arrivedNanos)
     implements Request.Write {
@@ -43,11 +47,18 @@ record ClientWrite(
         0,
         isDiskFull,
         () -> "",
+        Client.NO_OBSERVER,
         command.getSerializedSize(),
         System.nanoTime());
   }
 
-  ClientWrite(ClientStream stream, Command command, int steps, long lingerNanos, DataLimit limit) {
+  ClientWrite(
+      ClientStream stream,
+      Command command,
+      int steps,
+      long lingerNanos,
+      DataLimit limit,
+      Consumer<Reply> observer) {
     this(
         stream,
         command,
@@ -55,6 +66,7 @@ record ClientWrite(
         lingerNanos,
         limit::isDiskFull,
         limit::diskFullReason,
+        observer,
         command.getSerializedSize(),
         System.nanoTime());
   }
@@ -84,6 +96,7 @@ record ClientWrite(
       if (reply instanceof Reply.Opened opened) {
         stream.uses(opened.session());
       }
+      observer.accept(reply);
       stream.respond(message(reply));
     } catch (RuntimeException e) {
       stream.failUnexpectedly(e);

@@ -7,16 +7,21 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.Fence;
 import io.ratiskv.protocol.v1.Hello;
+import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Read;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.commit.Request;
+import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.Reply;
 import io.ratiskv.statemachine.core.decode.EntryDecoder;
 import io.ratiskv.statemachine.core.decode.MalformedException;
 import io.ratiskv.statemachine.core.decode.OperationDecoder;
+import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.Message;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
@@ -123,9 +128,12 @@ final class ConnectHandler implements StreamObserver<ClientMessage> {
     Refusal.Builder refusal = committer.checkLeader();
     int steps = 0;
     long lingerNanos = 0;
+    Consumer<Reply> observer = Client.NO_OBSERVER;
     try {
       if (refusal == null) {
-        steps = check(command);
+        List<Operation> operations = check(command);
+        steps = OperationDecoder.steps(operations, committer.raft().state().isOnDisk());
+        observer = access.client().sent(operations, command.getBatch().getOperations());
         refusal = refusal(command);
       }
       if (refusal == null && command.hasBatch()) {
@@ -135,23 +143,25 @@ final class ConnectHandler implements StreamObserver<ClientMessage> {
       refusal = Refusals.of(e);
     }
     Command built = command.setPrincipal(access.id()).build();
-    enqueue(new ClientWrite(stream, built, steps, lingerNanos, committer.dataLimit()), refusal);
+    enqueue(
+        new ClientWrite(stream, built, steps, lingerNanos, committer.dataLimit(), observer),
+        refusal);
   }
 
-  /** Validates a command, and returns its {@link Request#steps}. */
-  private int check(Command.Builder command) throws MalformedException {
+  /** Validates a command, and returns its operations if it is a batch. */
+  private List<Operation> check(Command.Builder command) throws MalformedException {
     if (command.hasBatch()) {
       Batch batch = command.getBatch();
       EntryDecoder.checkSequenceNumbers(batch.getSequence(), batch.getFirstUnanswered());
       KvState state = committer.raft().state();
-      return OperationDecoder.check(batch.getOperations(), state.featureLevel(), state.isOnDisk());
+      return OperationDecoder.validate(batch.getOperations(), state.featureLevel());
     } else if (command.hasOpen()) {
       EntryDecoder.checkNonce(command.getOpen().getNonce().size());
     } else if (command.hasFence()) {
       Fence fence = command.getFence();
       EntryDecoder.checkFence(fence.getSequence(), fence.getFirstUnanswered());
     }
-    return 0;
+    return List.of();
   }
 
   /**
@@ -236,7 +246,8 @@ final class ConnectHandler implements StreamObserver<ClientMessage> {
   /** Creates the request for a read, and applies the access rules unless it is rejected. */
   private ClientRead request(Read read, boolean isStale, Refusal.@Nullable Builder refusal) {
     Set<Integer> denied = refusal == null ? access.deniedReads(read.getKeysList()) : Set.of();
-    return new ClientRead(stream, read, isStale, denied, committer.clock()::millis);
+    return new ClientRead(
+        stream, read, isStale, denied, committer.clock()::millis, access.client());
   }
 
   private static void check(Read read) throws MalformedException {

@@ -9,6 +9,7 @@ import io.ratiskv.protocol.v1.Welcome;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.Refusals;
+import io.ratiskv.service.diagnostics.Client;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
@@ -82,7 +83,8 @@ final class Handshakes {
   private void subscribe(
       ClientStream stream, Authorizer access, Welcome.Builder welcome, boolean wantsEndpoints) {
     access.end();
-    Refusal.Builder tooMany = callers.begin(Quotas.Kind.ANNOUNCEMENTS).checkStreamLimit();
+    Refusal.Builder tooMany =
+        callers.begin(Quotas.Kind.ANNOUNCEMENTS, Client.Call.OTHER).checkStreamLimit();
     if (tooMany != null) {
       stream.fail(Status.RESOURCE_EXHAUSTED.withDescription(tooMany.getMessage()));
       return;

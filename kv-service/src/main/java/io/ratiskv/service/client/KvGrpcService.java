@@ -9,6 +9,9 @@ import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
+import io.ratiskv.service.diagnostics.Client.Call;
+import io.ratiskv.service.diagnostics.Clients;
+import io.ratiskv.service.grpc.CallOrigin;
 import io.ratiskv.service.security.Security;
 import java.util.function.LongSupplier;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
@@ -70,9 +73,18 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
     handshakes.announceLeader();
   }
 
+  /** Returns the clients of this service, which requires the interceptor of {@link CallOrigin}. */
+  public Clients clients() {
+    return callers.clients();
+  }
+
+  private Authorizer begin(Call call) {
+    return callers.begin(Quotas.Kind.ORDINARY, call);
+  }
+
   @Override
   public StreamObserver<ClientMessage> connect(StreamObserver<ServerMessage> out) {
-    return connect(callers.begin(), (ServerCallStreamObserver<ServerMessage>) out);
+    return connect(begin(Call.STREAM), (ServerCallStreamObserver<ServerMessage>) out);
   }
 
   StreamObserver<ClientMessage> connect(
@@ -86,20 +98,22 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
     var replies = (ServerCallStreamObserver<ScanReply>) out;
     switch (request.getViewCase()) {
       case OPEN_VIEW ->
-          scans.sharedViews.openView(request, callers.begin(Quotas.Kind.VIEW), replies);
+          scans.sharedViews.openView(request, callers.begin(Quotas.Kind.VIEW, Call.READ), replies);
       case IN_VIEW ->
-          scans.sharedViews.read(request, callers.begin(Quotas.Kind.VIEW_READ), replies);
-      case VIEW_NOT_SET -> scans.begin(request, callers.begin(), replies);
+          scans.sharedViews.read(
+              request, callers.begin(Quotas.Kind.VIEW_READ, Call.OTHER), replies);
+      case VIEW_NOT_SET -> scans.begin(request, begin(Call.READ), replies);
     }
   }
 
   @Override
   public void watch(WatchRequest request, StreamObserver<WatchReply> out) {
-    watches.begin(request, callers.begin(), (ServerCallStreamObserver<WatchReply>) out);
+    watches.begin(request, begin(Call.WATCH), (ServerCallStreamObserver<WatchReply>) out);
   }
 
   @Override
   public StreamObserver<WatchRequest> pacedWatch(StreamObserver<WatchReply> out) {
-    return new WatchRequests(watches, callers.begin(), (ServerCallStreamObserver<WatchReply>) out);
+    return new WatchRequests(
+        watches, begin(Call.WATCH), (ServerCallStreamObserver<WatchReply>) out);
   }
 }

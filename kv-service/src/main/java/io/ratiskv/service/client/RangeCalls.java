@@ -9,6 +9,8 @@ import io.ratiskv.service.client.RequestMetrics.Outcome;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.commit.Request;
+import io.ratiskv.service.diagnostics.Client;
+import io.ratiskv.service.diagnostics.LoadSample;
 import io.ratiskv.statemachine.TaskThread;
 import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.core.database.StorageException;
@@ -94,6 +96,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
    * Validates, authorizes and starts a call, or rejects it. Called from the gRPC method handler.
    */
   final void begin(C call, Authorizer access) {
+    call.sender = access.client();
     Refusal.Builder refusal = refusal(call.range, access);
     if (refusal == null) {
       boolean isLocal =
@@ -178,6 +181,9 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     private final RangeCalls<?> calls;
     private final Kind kind;
     private final long arrivedNanos = System.nanoTime();
+
+    /** The client that the replies are attributed to. Set before the call starts. */
+    volatile Client sender = Client.UNLISTED;
 
     /** When the last reply was sent to the client. */
     long sentNanos = arrivedNanos;
@@ -267,6 +273,10 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     final void send(M reply) {
       recordOutcome(Outcome.DONE);
       sentNanos = System.nanoTime();
+      LoadSample sample = sender.sample();
+      if (sample != null) {
+        sample.replied(sender, range, reply);
+      }
       out.onNext(reply);
     }
 

@@ -9,6 +9,7 @@ import io.ratiskv.protocol.v1.ReadResult;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.service.commit.Refusals;
+import io.ratiskv.service.diagnostics.LoadSample;
 import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.database.StorageException;
@@ -153,6 +154,11 @@ final class ReadPages {
     for (; sent < end; sent++) {
       page.addResults(request.denied().contains(sent) ? DENIED : result(sent));
       values[sent] = null;
+    }
+    LoadSample sample = request.sender().sample();
+    if (sample != null) {
+      List<ByteString> keys = request.read().getKeysList().subList(page.getFirst(), end);
+      sample.read(request.sender(), keys, page.getResultsList());
     }
     return ServerMessage.newBuilder().setRead(page).build();
   }

@@ -174,7 +174,9 @@ final class ScanPages implements AutoCloseable {
         Value value = walk.value();
         Entry.Builder entry =
             Entry.newBuilder().setKey(walk.key().toByteString()).setVersion(value.version());
-        if (!request.getKeysOnly()) {
+        if (request.getValueSizes()) {
+          entry.setValueSize(value.length());
+        } else if (!request.getKeysOnly()) {
           entry.setValue(value.toByteString());
           bytes += value.length();
         }

@@ -81,6 +81,16 @@ public final class Scans extends RangeCalls<Scans.Scan> {
     }
   }
 
+  /** Returns the number of open views. */
+  public int openViews() {
+    return sharedViews.open();
+  }
+
+  /** Returns the number of views that wait because the limit is reached. */
+  public int waitingViews() {
+    return sharedViews.waiting();
+  }
+
   /** Returns the total number of entries sent, including those of stale reads. */
   public long entries() {
     return requests.entriesScanned();

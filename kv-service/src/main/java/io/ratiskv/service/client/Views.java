@@ -53,6 +53,9 @@ final class Views extends RangeCalls<Views.View> {
   private final Map<Long, View> byId = new HashMap<>();
   private final Set<View> waiting = new LinkedHashSet<>();
 
+  /** The size of {@link #waiting}, for other threads. */
+  private volatile int waitingCount;
+
   /** False until the first view, because a check can run before the constructor has finished. */
   private boolean isUsed;
 
@@ -81,6 +84,7 @@ final class Views extends RangeCalls<Views.View> {
   }
 
   private void start(Call<ScanReply> call, Authorizer access, Runnable firstStep) {
+    call.sender = access.client();
     call.listen();
     Refusal.Builder refusal = admit(call.range, access);
     if (refusal == null) {
@@ -151,6 +155,11 @@ final class Views extends RangeCalls<Views.View> {
     }
   }
 
+  /** Returns the number of views that wait for a turn. Thread-safe. */
+  int waiting() {
+    return waitingCount;
+  }
+
   private void admitWaiting() {
     while (!waiting.isEmpty() && checkCapacity() == null) {
       giveTurn(waiting.iterator().next());
@@ -159,6 +168,7 @@ final class Views extends RangeCalls<Views.View> {
 
   private void giveTurn(View next) {
     waiting.remove(next);
+    waitingCount = waiting.size();
     open.add(next);
     Refusal.Builder refusal = committer.offer(next);
     if (refusal != null) {
@@ -204,6 +214,7 @@ final class Views extends RangeCalls<Views.View> {
                     + " open ones; pass the outer view on instead"));
       } else {
         waiting.add(this);
+        waitingCount = waiting.size();
         send(ScanReply.getDefaultInstance());
       }
     }
@@ -294,6 +305,7 @@ final class Views extends RangeCalls<Views.View> {
       super.end();
       byId.remove(id);
       waiting.remove(this);
+      waitingCount = waiting.size();
       release();
     }
   }

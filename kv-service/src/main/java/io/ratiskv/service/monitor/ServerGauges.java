@@ -187,6 +187,15 @@ public record ServerGauges(
         "ratiskv_scan_timeouts_total",
         "Scans that were aborted because their client stopped reading.",
         scans.timeouts());
+    out.addLimited(
+        "ratiskv_read_views",
+        "Open snapshots of KvClient.read.",
+        scans.openViews(),
+        limits.scans());
+    out.add(
+        "ratiskv_read_views_waiting",
+        "Calls of KvClient.read that wait for a snapshot, because the limit is reached.",
+        scans.waitingViews());
     int maxWatches = server.committer().fleetLimits().scale(limits.watches());
     out.addLimited("ratiskv_watches", "Open watches.", watches.open(), maxWatches);
     out.add("ratiskv_watch_changes_total", "Changes sent to watches.", watches.changes());

@@ -11,6 +11,7 @@ import io.ratiskv.protocol.v1.Leader;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.Raft;
 import io.ratiskv.service.grpc.Authentication;
+import io.ratiskv.service.grpc.CallOrigin;
 import io.ratiskv.service.grpc.RelayMemory;
 import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.service.security.Credentials;
@@ -33,8 +34,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Forwards calls that have the {@link Headers#RELAY} header to the leader. Runs after
- * authentication, and forwards the caller's identity and the expected epoch, but no other header.
- * So a client cannot choose its identity, and a call is never relayed twice.
+ * authentication, and forwards the caller's identity, its origin and the expected epoch, but no
+ * other header. So a client cannot choose its identity, and a call is never relayed twice.
  *
  * <p>Each client connection gets a dedicated connection to the leader, and both close together. The
  * port's limits on connections and streams therefore also bound the relay. The relay keeps no other
@@ -102,6 +103,7 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
     calls.inc();
     Metadata forwarded = new Metadata();
     forwarded.put(Headers.CALLER, caller.id());
+    CallOrigin.of(call, headers).addTo(forwarded);
     forwarded.merge(headers, Set.of(Headers.EPOCH));
     return RelayedCall.start(
         call,

@@ -8,6 +8,7 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.Read;
 import io.ratiskv.service.commit.Refusals;
+import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Reply;
@@ -46,7 +47,15 @@ class RequestMetricsTest {
   void aReadIsTimedAndItsKeysAreCounted() {
     Read read =
         Read.newBuilder().addKeys(ByteString.copyFromUtf8("k")).addKeys(ByteString.EMPTY).build();
-    new ClientRead(stream, read, false, Set.of(), () -> 0, 1, System.nanoTime() - 3_000_000_000L)
+    new ClientRead(
+            stream,
+            read,
+            false,
+            Set.of(),
+            () -> 0,
+            Client.UNLISTED,
+            1,
+            System.nanoTime() - 3_000_000_000L)
         .serve(KvState.empty());
 
     assertThat(Metrics.text(metrics))

@@ -131,11 +131,13 @@ class ViewsTest {
     FakeCall<ScanReply> third = request();
     assertThat(reply(third, 0)).isEqualTo(ScanReply.getDefaultInstance());
 
+    assertThat(views.waiting()).isEqualTo(3);
     cancelled.cancel();
     first.cancel();
 
     assertThat(value(confirm(second, 1))).isEqualTo("old");
     assertThat(third.sent()).hasSize(1);
+    assertThat(views.waiting()).isOne();
     assertThat(read(id, "a").getView()).isZero();
   }
 

@@ -3,6 +3,7 @@ package io.ratiskv.service.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.AdminGrpc;
+import io.ratiskv.protocol.v1.DiagnosticsGrpc;
 import io.ratiskv.protocol.v1.KvGrpc;
 import io.ratiskv.protocol.v1.PeerGrpc;
 import io.ratiskv.service.security.Role;
@@ -17,6 +18,7 @@ class AuthenticationTest {
     return Stream.of(
             KvGrpc.getServiceDescriptor(),
             AdminGrpc.getServiceDescriptor(),
+            DiagnosticsGrpc.getServiceDescriptor(),
             PeerGrpc.getServiceDescriptor())
         .flatMap(service -> service.getMethods().stream())
         .filter(method -> Authentication.mayCall(role, method))
@@ -58,6 +60,7 @@ class AuthenticationTest {
         .hasSize(
             KvGrpc.getServiceDescriptor().getMethods().size()
                 + AdminGrpc.getServiceDescriptor().getMethods().size()
+                + DiagnosticsGrpc.getServiceDescriptor().getMethods().size()
                 + PeerGrpc.getServiceDescriptor().getMethods().size());
   }
 }

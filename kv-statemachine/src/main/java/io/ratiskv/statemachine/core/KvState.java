@@ -282,6 +282,10 @@ public final class KvState {
     return lease == null ? 0 : lease.deadlineMillis();
   }
 
+  public LeaseIndex leaseIndex() {
+    return new LeaseIndex(store.expiries());
+  }
+
   /** Returns the number of open leases. */
   public int leases() {
     return store.expiries().leases().size();

@@ -91,6 +91,7 @@ record ServerPorts(@Nullable DataApi http, @Nullable RedisServer redis) {
   private static KvClientBuilder client(ServerConfig config) {
     KvClientBuilder builder =
         KvClient.builder()
+            .name("HTTP and Redis ports of " + config.id())
             .cluster(config.cluster())
             .endpoints(
                 config.members().stream().map(member -> member.client().toString()).toList());

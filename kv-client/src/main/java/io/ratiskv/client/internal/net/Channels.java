@@ -1,5 +1,6 @@
 package io.ratiskv.client.internal.net;
 
+import io.ratiskv.protocol.Headers;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.ServerNames;
 import java.io.UncheckedIOException;
@@ -11,8 +12,10 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.apache.ratis.thirdparty.io.grpc.LoadBalancerRegistry;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.NameResolverRegistry;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.thirdparty.io.grpc.stub.MetadataUtils;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoop;
 import org.apache.ratis.thirdparty.io.netty.channel.socket.nio.NioSocketChannel;
@@ -22,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  * Opens connections to servers. Thread-safe.
  *
  * @param tls null for plaintext
+ * @param client the value of {@link Headers#CLIENT} in every call; empty for none
  */
-public record Channels(@Nullable TlsFiles tls) {
+public record Channels(@Nullable TlsFiles tls, String client) {
   /** Opens plaintext connections. */
   public static final Channels PLAIN = new Channels(null);
 
@@ -34,6 +38,10 @@ public record Channels(@Nullable TlsFiles tls) {
 
   /** How long a single call waits for an address of a host name, unless that is the last one. */
   private static final int NEXT_ADDRESS_MILLIS = 2000;
+
+  public Channels(@Nullable TlsFiles tls) {
+    this(tls, "");
+  }
 
   public boolean hasTls() {
     return tls != null;
@@ -85,6 +93,11 @@ public record Channels(@Nullable TlsFiles tls) {
             .keepAliveWithoutCalls(true)
             .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
             .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    if (!client.isEmpty()) {
+      Metadata name = new Metadata();
+      name.put(Headers.CLIENT, client);
+      builder.intercept(MetadataUtils.newAttachHeadersInterceptor(name));
+    }
     return NetworkThreads.open(
         tls == null ? builder.usePlaintext() : builder.sslContext(tls.context()), loop);
   }

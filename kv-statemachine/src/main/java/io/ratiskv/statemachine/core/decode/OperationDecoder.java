@@ -75,12 +75,23 @@ public final class OperationDecoder {
     if (puts > 0) {
       return isOnDisk ? puts / DISK_READS_PER_STEP : 0;
     }
+    return steps(validate(operations, featureLevel), isOnDisk);
+  }
+
+  /** Validates operations like {@link #check(ByteString, int)}, and returns them. */
+  public static List<Operation> validate(ByteString operations, int featureLevel)
+      throws MalformedException {
     OperationDecoder decoder = new OperationDecoder(operations, FeatureLevel.NEWEST);
     List<Operation> decoded = decoder.batch();
     if (decoder.needed > featureLevel) {
       throw new MalformedException(
           Code.FEATURE_LEVEL_TOO_LOW, "feature level of the cluster", featureLevel, decoder.needed);
     }
+    return decoded;
+  }
+
+  /** Returns the {@link WorkSteps} of a batch, with the additional steps of a disk engine. */
+  public static int steps(List<Operation> decoded, boolean isOnDisk) {
     return WorkSteps.of(decoded) + (isOnDisk ? stepsOnDisk(decoded) : 0);
   }
 

@@ -1,0 +1,87 @@
+package io.ratiskv.cli.diagnose;
+
+import io.ratiskv.cli.connection.ConnectionOptions;
+import io.ratiskv.cli.connection.LeaderCalls;
+import io.ratiskv.cli.console.CommandException;
+import io.ratiskv.cli.console.DurationConverter;
+import io.ratiskv.cli.console.ExitCode;
+import io.ratiskv.cli.console.Shell;
+import io.ratiskv.client.KvAdmin;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvException;
+import io.ratiskv.internal.OperatorCalls;
+import io.ratiskv.protocol.v1.ClientInfo;
+import io.ratiskv.service.monitor.Json;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * A command that prints what the leader observes.
+ *
+ * @param <R> the leader's reply
+ */
+abstract class LeaderReport<R> implements Callable<Integer> {
+  static final String NEEDS = "It needs the admin role, and servers of release 0.8.0 or later.";
+
+  final Shell shell;
+
+  @Mixin ListOptions list = new ListOptions();
+
+  @Mixin private ConnectionOptions connection = new ConnectionOptions();
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "TIME",
+      converter = DurationConverter.class,
+      description = "How long to wait for a leader and its reply. Default: 30s.")
+  private Duration timeout = Duration.ofSeconds(30);
+
+  LeaderReport(Shell shell) {
+    this.shell = shell;
+  }
+
+  abstract R fetch();
+
+  abstract void print(R reply);
+
+  abstract Json json(R reply);
+
+  @Override
+  public final Integer call() {
+    R reply = fetch();
+    if (list.json) {
+      shell.say(Formats.json(json(reply).toString()));
+    } else {
+      print(reply);
+    }
+    return ExitCode.DONE.number();
+  }
+
+  /** Calls the leader, and the next one if it changes. The call is expected to take some time. */
+  final <Q> R ask(MethodDescriptor<Q, R> method, Q request, Duration expected) {
+    OperatorCalls<KvClient, KvAdmin> calls = OperatorCalls.get();
+    try (LeaderCalls leader =
+        new LeaderCalls(connection.endpoints(), timeout.plus(expected), connection.tls())) {
+      return leader.call((admin, endpoint) -> calls.call(admin, endpoint, method, request));
+    } catch (KvException e) {
+      // The call changes nothing, so its outcome is never in doubt.
+      throw new CommandException(ExitCode.NOT_APPLIED, CommandException.reason(e), e);
+    }
+  }
+
+  static Json jsonOf(ClientInfo client) {
+    return new Json()
+        .put("name", client.getName())
+        .put("address", client.getAddress())
+        .put("principal", client.getPrincipal())
+        .put("release", client.getRelease());
+  }
+
+  static Json jsonOf(List<Json> rows, long total) {
+    return new Json().put("rows", rows).put("omitted", total - rows.size());
+  }
+}

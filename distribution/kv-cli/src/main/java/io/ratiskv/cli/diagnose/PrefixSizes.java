@@ -1,0 +1,99 @@
+package io.ratiskv.cli.diagnose;
+
+import io.ratiskv.protocol.KeyPrefixes;
+import java.util.Comparator;
+import java.util.List;
+import java.util.PriorityQueue;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+
+/**
+ * Adds up the keys of a scan by sub-prefix. The keys of a sub-prefix arrive together, so only the
+ * largest rows need memory. A key with too few parts is a row of its own.
+ */
+final class PrefixSizes {
+  record Row(ByteString prefix, long keys, long bytes) {}
+
+  private static final Comparator<Row> LARGEST_FIRST =
+      Comparator.comparingLong(Row::bytes)
+          .reversed()
+          .thenComparing(Row::prefix, ByteString.unsignedLexicographicalComparator());
+
+  private final int start;
+  private final int depth;
+  private final int limit;
+  private final PriorityQueue<Row> smallestFirst = new PriorityQueue<>(LARGEST_FIRST.reversed());
+
+  /** The row that is being added up. */
+  private ByteString prefix = ByteString.EMPTY;
+
+  private long prefixKeys;
+  private long prefixBytes;
+
+  private long rows;
+  private long keys;
+  private long bytes;
+
+  /** Creates empty sums for keys whose first {@code start} bytes are equal. */
+  PrefixSizes(int start, int depth, int limit) {
+    this.start = start;
+    this.depth = depth;
+    this.limit = limit;
+  }
+
+  void add(ByteString key, int valueBytes) {
+    ByteString own = prefixOf(key);
+    if (!own.equals(prefix)) {
+      endRow();
+      prefix = own;
+    }
+    prefixKeys++;
+    prefixBytes += key.size() + valueBytes;
+  }
+
+  private ByteString prefixOf(ByteString key) {
+    int end = start;
+    for (int i = 0; i < depth; i++) {
+      int next = KeyPrefixes.endOfPart(key, end);
+      if (next < 0) {
+        return key;
+      }
+      end = next;
+    }
+    return key.substring(0, end);
+  }
+
+  private void endRow() {
+    if (prefixKeys == 0) {
+      return;
+    }
+    rows++;
+    keys += prefixKeys;
+    bytes += prefixBytes;
+    if (smallestFirst.size() < limit || prefixBytes > smallestFirst.element().bytes()) {
+      smallestFirst.add(new Row(prefix, prefixKeys, prefixBytes));
+      if (smallestFirst.size() > limit) {
+        smallestFirst.remove();
+      }
+    }
+    prefixKeys = 0;
+    prefixBytes = 0;
+  }
+
+  /** Returns the largest rows. Call it after the last key, and before the other getters. */
+  List<Row> finish() {
+    endRow();
+    return smallestFirst.stream().sorted(LARGEST_FIRST).toList();
+  }
+
+  long rows() {
+    return rows;
+  }
+
+  long keys() {
+    return keys;
+  }
+
+  long bytes() {
+    return bytes;
+  }
+}

@@ -1,0 +1,60 @@
+package io.ratiskv.client;
+
+import io.ratiskv.client.internal.stream.ScanCall;
+import io.ratiskv.internal.OperatorCalls;
+import io.ratiskv.protocol.v1.ScanReply;
+import io.ratiskv.protocol.v1.ScanRequest;
+import java.util.function.ObjIntConsumer;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+import org.apache.ratis.thirdparty.io.grpc.stub.ClientCalls;
+
+/** Implements {@link OperatorCalls}, which loads this class by its name. */
+final class ClientOperatorCalls extends OperatorCalls<KvClient, KvAdmin> {
+  static {
+    register(new ClientOperatorCalls());
+  }
+
+  private ClientOperatorCalls() {}
+
+  @Override
+  public void scanSizes(KvClient client, String prefix, ObjIntConsumer<ByteString> entries) {
+    Scan scan = Scan.of(prefix.isEmpty() ? KeyRange.all() : KeyRange.prefix(prefix));
+    ScanRequest request = scan.request().toBuilder().setValueSizes(true).build();
+    Calls calls = client.async().calls();
+    ScanCall call = calls.engine().scan(request, calls.timeoutNanos());
+    try {
+      for (ScanReply reply = Calls.next(call); reply != null; reply = Calls.next(call)) {
+        // One of the two is 0.
+        reply
+            .getEntriesList()
+            .forEach(it -> entries.accept(it.getKey(), it.getValueSize() + it.getValue().size()));
+      }
+    } finally {
+      call.close();
+    }
+  }
+
+  @Override
+  public <Q, R> R call(KvAdmin admin, String endpoint, MethodDescriptor<Q, R> method, Q request) {
+    return admin.invoke(
+        endpoint,
+        stub -> {
+          try {
+            return ClientCalls.blockingUnaryCall(
+                stub.getChannel(), method, stub.getCallOptions(), request);
+          } catch (StatusRuntimeException e) {
+            if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+              throw e;
+            }
+            throw Status.FAILED_PRECONDITION
+                .withDescription(
+                    "this server or its leader is too old for the command; upgrade all servers to"
+                        + " release 0.8.0 or later")
+                .asRuntimeException();
+          }
+        });
+  }
+}

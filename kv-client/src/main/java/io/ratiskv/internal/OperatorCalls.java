@@ -1,0 +1,44 @@
+package io.ratiskv.internal;
+
+import static java.util.Objects.requireNonNull;
+
+import java.util.function.ObjIntConsumer;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The calls that only the {@code kv} command makes; not part of the API. They throw the client's
+ * exceptions.
+ *
+ * @param <C> the type of the blocking client
+ * @param <A> the type of the admin client
+ */
+public abstract class OperatorCalls<C, A> {
+  private static volatile @Nullable OperatorCalls<?, ?> instance;
+
+  /** Returns the client library's implementation, which is not public. */
+  @SuppressWarnings("unchecked") // There is one client library.
+  public static <C, A> OperatorCalls<C, A> get() {
+    try {
+      Class.forName("io.ratiskv.client.ClientOperatorCalls");
+    } catch (ClassNotFoundException e) {
+      throw new IllegalStateException("the client library is incomplete", e);
+    }
+    return (OperatorCalls<C, A>) requireNonNull(instance);
+  }
+
+  /** Called by the implementation when its class is initialized. */
+  protected static void register(OperatorCalls<?, ?> implementation) {
+    instance = implementation;
+  }
+
+  /**
+   * Scans a prefix, and reports each key with the length of its value. Only servers before 0.8.0
+   * send the values.
+   */
+  public abstract void scanSizes(C client, String prefix, ObjIntConsumer<ByteString> entries);
+
+  /** Makes a unary call as the admin client makes its own. An older server's is a refusal. */
+  public abstract <Q, R> R call(A admin, String endpoint, MethodDescriptor<Q, R> method, Q request);
+}

@@ -1,0 +1,205 @@
+package io.ratiskv.service.diagnostics;
+
+import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.protocol.v1.BatchResult;
+import io.ratiskv.protocol.v1.LoadReport;
+import io.ratiskv.protocol.v1.Operation;
+import io.ratiskv.protocol.v1.ReadResult;
+import io.ratiskv.protocol.v1.ScanReply;
+import io.ratiskv.protocol.v1.ScanRequest;
+import io.ratiskv.protocol.v1.Transaction;
+import io.ratiskv.protocol.v1.TransactionResult;
+import io.ratiskv.protocol.v1.WatchReply;
+import io.ratiskv.service.diagnostics.Tally.Event;
+import io.ratiskv.statemachine.core.Reply;
+import io.ratiskv.statemachine.core.decode.MalformedException;
+import io.ratiskv.statemachine.core.decode.OperationDecoder;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
+
+/**
+ * The requests of one period: exact counts for each client, and a {@link KeySample}. Thread-safe;
+ * its lock is taken once per message, and no other is taken while it is held.
+ */
+public final class LoadSample {
+  /** Further clients count only towards the total. */
+  private static final int MAX_CLIENTS = 50_000;
+
+  private static final int RANKINGS = 3;
+
+  private static final Comparator<LoadReport.Row> BUSIEST_FIRST =
+      Comparator.comparing(
+              LoadReport.Row::getCounts,
+              Comparator.<LoadReport.Counts>comparingLong(
+                      all -> all.getReads() + all.getWrites() + all.getFailedConditions())
+                  .thenComparingLong(LoadReport.Counts::getBytes)
+                  .reversed())
+          .thenComparing(LoadReport.Row::getKey, ByteString.unsignedLexicographicalComparator());
+
+  private record Counted(Client client, Tally tally) {}
+
+  /** Guarded by this until the sample has ended, as are the fields below. */
+  private final Map<Client.Id, Counted> clients = new HashMap<>();
+
+  private final Tally all = new Tally();
+  private final KeySample keys = new KeySample();
+  private boolean hasEnded;
+
+  LoadSample() {}
+
+  /** Counts the results for consecutive keys. */
+  public synchronized void read(Client client, List<ByteString> names, List<ReadResult> results) {
+    Tally own = tallyOf(client);
+    for (int i = 0; i < results.size(); i++) {
+      add(own, Event.READ, names.get(i), results.get(i).getValue().size());
+    }
+  }
+
+  /** Counts each key in a reply of a scan, a view or a watch as a read. */
+  public synchronized void replied(Client client, ScanRequest request, Object reply) {
+    if (reply instanceof WatchReply watch && watch.getStateCount() + watch.getChangesCount() > 0) {
+      Tally own = tallyOf(client);
+      watch.getStateList().forEach(it -> add(own, Event.READ, it.getKey(), it.getValue().size()));
+      watch.getChangesList().forEach(it -> add(own, Event.READ, it.getKey(), it.getValue().size()));
+    } else if (reply instanceof ScanReply scan && scan.getResultsCount() > 0) {
+      read(client, request.getInView().getKeysList(), scan.getResultsList());
+    } else if (reply instanceof ScanReply scan && scan.getEntriesCount() > 0) {
+      Tally own = tallyOf(client);
+      scan.getEntriesList().forEach(it -> add(own, Event.READ, it.getKey(), it.getValue().size()));
+    } else if (reply instanceof ScanReply scan && scan.getDone()) {
+      // A count, or an empty range.
+      add(tallyOf(client), Event.READ, request.getFrom(), 0);
+    }
+  }
+
+  /** Counts a batch, and returns the observer that counts its failed conditions. */
+  synchronized Consumer<Reply> wrote(Client client, List<Operation> batch, ByteString encoded) {
+    Tally own = tallyOf(client);
+    boolean hasConditions = false;
+    for (Operation operation : batch) {
+      if (operation.hasTransaction()) {
+        hasConditions |= operation.getTransaction().getWhenCount() > 0;
+        add(own, operation.getTransaction());
+      } else {
+        add(own, operation);
+      }
+    }
+    return hasConditions ? reply -> countFailures(client, encoded, reply) : Client.NO_OBSERVER;
+  }
+
+  /** Counts what a transaction attempts. A put and its expiry are one write. */
+  private void add(Tally own, Transaction transaction) {
+    List<Operation> attempted =
+        transaction.getThenCount() > 0 ? transaction.getThenList() : transaction.getOtherwiseList();
+    if (attempted.isEmpty()) {
+      transaction.getWhenList().forEach(it -> add(own, Event.READ, it.getKey(), 0));
+    }
+    ByteString previous = ByteString.EMPTY;
+    for (Operation operation : attempted) {
+      if (operation.getKind() != Operation.Kind.EXPIRE || !operation.getKey().equals(previous)) {
+        add(own, operation);
+      }
+      previous = operation.getKey();
+    }
+  }
+
+  private void add(Tally own, Operation operation) {
+    boolean reads =
+        operation.getKind() == Operation.Kind.GET || operation.getKind() == Operation.Kind.SELECT;
+    add(own, reads ? Event.READ : Event.WRITE, operation.getKey(), operation.getValue().size());
+  }
+
+  private void countFailures(Client client, ByteString encoded, Reply reply) {
+    if (!(reply instanceof Reply.Applied applied)) {
+      return;
+    }
+    try {
+      BatchResult result = BatchResult.parseFrom(applied.result());
+      List<TransactionResult> failed =
+          result.getTransactionsList().stream()
+              .filter(each -> result.getNumbers(each.getPosition()) == 0)
+              .toList();
+      if (!failed.isEmpty()) {
+        failed(client, OperationDecoder.decode(encoded, FeatureLevel.NEWEST), failed);
+      }
+    } catch (InvalidProtocolBufferException | MalformedException e) {
+      throw new IllegalStateException("bug: an applied batch cannot be decoded", e);
+    }
+  }
+
+  private synchronized void failed(
+      Client client, List<Operation> batch, List<TransactionResult> results) {
+    Tally own = tallyOf(client);
+    for (TransactionResult result : results) {
+      Transaction transaction = batch.get(result.getPosition()).getTransaction();
+      add(own, Event.FAILED_CONDITION, transaction.getWhen(result.getFailed()).getKey(), 0);
+    }
+  }
+
+  private Tally tallyOf(Client client) {
+    Counted counted = clients.get(client.id);
+    if (counted == null) {
+      counted = new Counted(client, new Tally());
+      if (!hasEnded && clients.size() < MAX_CLIENTS) {
+        clients.put(client.id, counted);
+      }
+    }
+    return counted.tally();
+  }
+
+  /** Counts an event. One without a key, such as a renewal, counts only for its client. */
+  private void add(Tally own, Event event, ByteString key, int valueBytes) {
+    if (hasEnded) {
+      return;
+    }
+    long bytes = event == Event.FAILED_CONDITION ? 0 : (long) key.size() + valueBytes;
+    all.add(event, bytes);
+    own.add(event, bytes);
+    if (!key.isEmpty()) {
+      keys.add(key, event, bytes);
+    }
+  }
+
+  /** Ends the sample. The report is built without the lock, so that no request waits for it. */
+  LoadReport end(int limit) {
+    synchronized (this) {
+      hasEnded = true;
+    }
+    TopRows<LoadReport.Row> busiest = new TopRows<>(limit, RANKINGS, BUSIEST_FIRST);
+    for (Counted each : clients.values()) {
+      busiest.add(
+          LoadReport.Row.newBuilder()
+              .setClient(each.client().info())
+              .setCounts(each.tally().times(1))
+              .build());
+    }
+    return LoadReport.newBuilder()
+        .setAll(all.times(1))
+        .setClients(
+            LoadReport.Ranking.newBuilder().addAllRows(busiest.list()).setTotal(busiest.total()))
+        .setPrefixes(rank(keys.byPrefix(), limit))
+        .setKeys(rank(keys.byKey(), limit))
+        .setEstimated(keys.isEstimate())
+        .build();
+  }
+
+  private LoadReport.Ranking.Builder rank(Map<ByteString, Tally> tallies, int limit) {
+    TopRows<LoadReport.Row> rows = new TopRows<>(limit, RANKINGS, BUSIEST_FIRST);
+    tallies.forEach(
+        (key, tally) -> {
+          if (!keys.isNoise(tally)) {
+            rows.add(
+                LoadReport.Row.newBuilder()
+                    .setKey(key)
+                    .setCounts(tally.times(keys.scale()))
+                    .build());
+          }
+        });
+    return LoadReport.Ranking.newBuilder().addAllRows(rows.list()).setTotal(tallies.size());
+  }
+}

@@ -1,0 +1,40 @@
+package io.ratiskv.service.diagnostics;
+
+import io.ratiskv.protocol.v1.LoadReport;
+
+/** The counts of one row of a load report. Not thread-safe. */
+final class Tally {
+  enum Event {
+    READ,
+    WRITE,
+    FAILED_CONDITION
+  }
+
+  private long reads;
+  private long writes;
+  private long failedConditions;
+  private long bytes;
+
+  void add(Event event, long size) {
+    switch (event) {
+      case READ -> reads++;
+      case WRITE -> writes++;
+      case FAILED_CONDITION -> failedConditions++;
+    }
+    bytes += size;
+  }
+
+  long events() {
+    return reads + writes + failedConditions;
+  }
+
+  /** Returns the counts, if each that was added stands for {@code scale} events. */
+  LoadReport.Counts times(double scale) {
+    return LoadReport.Counts.newBuilder()
+        .setReads(Math.round(reads * scale))
+        .setWrites(Math.round(writes * scale))
+        .setBytes(Math.round(bytes * scale))
+        .setFailedConditions(Math.round(failedConditions * scale))
+        .build();
+  }
+}
