@@ -292,8 +292,7 @@ public final class KvService implements AutoCloseable {
         Fatal.Reason.DIVISION_CLOSED,
         "Ratis has shut down ("
             + cause.getMessage()
-            + "), for example after a process pause of"
-            + " over a minute. The logger org.apache.ratis reports the cause",
+            + "). The logger org.apache.ratis reports the cause",
         cause);
   }
 

@@ -262,7 +262,9 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
         // A watch fails where it would wait on the leader. That leaves memory for other calls, and
         // for the completion of the replies that were admitted before.
         isAdmitted = isAdmitted || !isWatch() || hasSpaceFor(call);
-        return isAdmitted && usedBytes.get() < maxBytes ? Status.OK : exhausted();
+        // The admitted watches can fill the memory. They resume, but a failed scan is lost.
+        long limit = isWatch() ? maxBytes : maxBytes + maxBytes / 4;
+        return isAdmitted && usedBytes.get() < limit ? Status.OK : exhausted();
       }
     }
 

@@ -8,6 +8,8 @@ import io.ratiskv.protocol.Headers;
 import io.ratiskv.protocol.v1.Change;
 import io.ratiskv.protocol.v1.KvGrpc;
 import io.ratiskv.protocol.v1.Leader;
+import io.ratiskv.protocol.v1.ScanReply;
+import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
 import io.ratiskv.ratis.PeerGate;
@@ -32,6 +34,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptors;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.grpc.stub.MetadataUtils;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.junit.jupiter.api.AfterEach;
@@ -77,6 +80,43 @@ class RelayMemoryTest {
     await().atMost(TIMEOUT).until(() -> cancelled.get() >= 8);
     channel.shutdownNow();
     await().atMost(TIMEOUT).until(() -> cancelled.get() == 10 && memory.usedBytes() == 0);
+  }
+
+  @Test
+  void aScanContinuesWhileWatchesFillTheMemory() throws IOException {
+    CompletableFuture<RelayMemory> watch = new CompletableFuture<>();
+    CompletableFuture<RelayMemory> scan = new CompletableFuture<>();
+    KvGrpc.KvImplBase accounts =
+        new KvGrpc.KvImplBase() {
+          @Override
+          public void watch(WatchRequest request, StreamObserver<WatchReply> out) {
+            watch.complete(RelayMemory.CURRENT.get());
+          }
+
+          @Override
+          public void scan(ScanRequest request, StreamObserver<ScanReply> out) {
+            scan.complete(RelayMemory.CURRENT.get());
+          }
+        };
+    memory = new ReplyMemory(8 << 20, () -> false, () -> 0);
+    cleanup.push(memory::close);
+    Server server = port().intercept(memory).addService(accounts).build().start();
+    cleanup.push(server::shutdownNow);
+    channel = NettyChannelBuilder.forAddress("127.0.0.1", server.getPort()).usePlaintext().build();
+    cleanup.push(channel::shutdownNow);
+    Metadata headers = new Metadata();
+    headers.put(Headers.RELAY, "1");
+    var stub =
+        KvGrpc.newBlockingStub(channel)
+            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
+    var unusedWatch = stub.watch(WatchRequest.getDefaultInstance());
+    var unusedScan = stub.scan(ScanRequest.getDefaultInstance());
+    await().atMost(TIMEOUT).until(() -> watch.isDone() && scan.isDone());
+
+    assertThat(watch.join().receive(64 << 10).isOk()).isTrue();
+    assertThat(watch.join().receive(4 << 20).isOk()).isFalse();
+    assertThat(scan.join().receive(500_000).isOk()).isTrue();
+    assertThat(scan.join().receive(1 << 20).isOk()).isFalse();
   }
 
   private void start(long maxBytes, int replyBytes, int replies) throws IOException {
