@@ -58,6 +58,9 @@ class RatisInternalsTest {
       GrpcConnections
         thirdparty.io.grpc.netty.NettyServerBuilder channelFactory:ChannelFactory
           bossEventLoopGroupPool:ObjectPool workerEventLoopGroupPool:ObjectPool
+      InterruptedClose
+        server.impl.RaftServerImpl closeFinishedLatch:CountDownLatch lifeCycle:LifeCycle
+        util.LifeCycle current:AtomicReference
       JointConsensus
         server.impl.RaftServerImpl state:ServerState
         server.impl.ServerState log:MemoizedSupplier

@@ -56,6 +56,9 @@ public final class RatisServer implements Closeable {
   private volatile RaftServer.@Nullable Division started;
   private volatile @Nullable ApplyingThread applying;
 
+  /** The division once it has run. Unlike {@link #started}, it remains for a repeated close. */
+  private volatile RaftServer.@Nullable Division ran;
+
   /**
    * Creates a server that waits for {@link #start}.
    *
@@ -132,6 +135,7 @@ public final class RatisServer implements Closeable {
       applying = new ApplyingThread(division);
       started = division;
       DivisionWorkarounds.start(division);
+      ran = division;
     } catch (IOException | RuntimeException e) {
       // Ratis wraps the state machine's exceptions.
       for (Throwable cause = e; cause != null; cause = cause.getCause()) {
@@ -198,6 +202,10 @@ public final class RatisServer implements Closeable {
     server.close();
     if (division != null) {
       awaitClosed(division);
+    }
+    RaftServer.Division closed = ran;
+    if (closed != null) {
+      InterruptedClose.complete(closed);
     }
     guard.checkStopped();
   }

@@ -1,0 +1,39 @@
+package io.ratiskv.service;
+
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.ratis.RatisInternals;
+import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.testing.Slow;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.apache.ratis.util.LifeCycle;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Slow
+class InterruptedCloseTest {
+  @TempDir Path directory;
+
+  @Test
+  void aServerRestartsInItsJvmAfterAnErrorHasInterruptedTheCloseOfRatis() throws IOException {
+    Member self = new Member("n1", endpoint(), endpoint());
+    ServerConfig config = ServerConfig.builder("c", "n1", List.of(self), directory).build();
+    Fatal ignored = (reason, message, cause) -> {};
+    KvServer server = KvServer.start(config, ignored);
+    Object division = RatisInternals.get(server.status().raft(), "division");
+    // A close that ends before its first step.
+    ((LifeCycle) RatisInternals.get(division, "lifeCycle")).checkStateAndClose(() -> {});
+    server.kill();
+
+    assertThatCode(() -> KvServer.start(config, ignored).close()).doesNotThrowAnyException();
+  }
+
+  private static Member.Endpoint endpoint() {
+    return new Member.Endpoint("127.0.0.1", FreePorts.next());
+  }
+}
