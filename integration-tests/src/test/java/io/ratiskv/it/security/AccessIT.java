@@ -278,7 +278,8 @@ class AccessIT {
       assertThat(sizes).containsExactly(6);
       assertDenied(() -> calls.scanSizes(kv, "orders/", (key, size) -> {}));
 
-      // The followers relay the call.
+      // The followers relay the call, once they know the leader.
+      var unused = servers.leadership();
       for (ServerProcess server : servers.all()) {
         assertDenied(() -> calls.call(denied, server.endpoint(), method, request));
         Eventually.eventually(
