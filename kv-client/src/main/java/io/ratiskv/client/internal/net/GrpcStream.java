@@ -17,6 +17,7 @@ import org.apache.ratis.thirdparty.io.grpc.ClientStreamTracer;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.netty.channel.EventLoop;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,6 +84,7 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
 
   /** Starts the stream. On a new connection, it waits for its turn in the {@link ConnectQueue}. */
   Stream<M> begin(boolean isRetry) {
+    transport.add(this);
     if (link.received > 0) {
       execute(this::start);
     } else {
@@ -239,6 +241,17 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
     cancel();
   }
 
+  /** Fails this stream if it is on a loop that has died. Called on that loop's thread. */
+  void failIfOn(EventLoop dead) {
+    if (link.loop.equals(dead) && !hasEnded) {
+      link.closeSocket();
+      waitingIn = null;
+      // The listener comes first, so that it is called again if it runs out of memory.
+      listener.onClosed(new Failure(Kind.UNAVAILABLE, "an error ended the network thread", null));
+      end(false);
+    }
+  }
+
   /**
    * Releases the stream's connection, once.
    *
@@ -251,7 +264,7 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
       if (carriesSession) {
         link.moveSession = null;
       }
-      transport.leave(link, isReusable);
+      transport.leave(this, link, isReusable);
     }
   }
 

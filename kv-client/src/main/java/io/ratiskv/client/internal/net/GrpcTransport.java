@@ -11,8 +11,10 @@ import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoop;
 import org.jspecify.annotations.Nullable;
@@ -43,11 +45,15 @@ public final class GrpcTransport implements Transport {
 
   /**
    * The loop of the first connection to each address. Created eagerly, because it starts slowly.
+   * Guarded by this object.
    */
-  private final EventLoop firstLoop;
+  private EventLoop firstLoop;
 
   /** The connections that are not retired. Guarded by this object, as are the next fields. */
   private final List<Link> links = new ArrayList<>();
+
+  /** The streams that have not ended, also on retired connections. */
+  private final Set<GrpcStream<?, ?>> streams = new HashSet<>();
 
   /** For each host name that has timed out, the index of the address to try first. */
   private final Map<Endpoint, Integer> firstAddresses = new HashMap<>();
@@ -60,7 +66,7 @@ public final class GrpcTransport implements Transport {
     Channels.checkGrpc();
     var unused = channels.prepare();
     this.channels = channels;
-    NetworkThreads.join();
+    NetworkThreads.join(this);
     this.firstLoop = NetworkThreads.next();
     NetworkThreads.clearThreadLocals();
   }
@@ -82,7 +88,7 @@ public final class GrpcTransport implements Transport {
   }
 
   @Override
-  public Stream<ScanRequest> scan(
+  public synchronized Stream<ScanRequest> scan(
       Endpoint endpoint, long epoch, boolean alone, Listener<ScanReply> listener) {
     Link link = alone ? join(endpoint, Use.DEDICATED, 1) : share(endpoint);
     int window = alone ? SCAN_WINDOW : Integer.MAX_VALUE;
@@ -91,7 +97,8 @@ public final class GrpcTransport implements Transport {
   }
 
   @Override
-  public Stream<WatchRequest> watch(Endpoint endpoint, long epoch, Listener<WatchReply> listener) {
+  public synchronized Stream<WatchRequest> watch(
+      Endpoint endpoint, long epoch, Listener<WatchReply> listener) {
     Link link = share(endpoint);
     return new GrpcStream<>(
             this, link, endpoint, epoch, KvGrpc.getPacedWatchMethod(), Integer.MAX_VALUE, listener)
@@ -114,7 +121,10 @@ public final class GrpcTransport implements Transport {
   private @Nullable Link find(Endpoint endpoint, Use use, int limit) {
     Endpoint address = endpoint.direct();
     for (Link link : links) {
-      if (link.use == use && link.streams < limit && link.address.equals(address)) {
+      if (link.use == use
+          && link.streams < limit
+          && link.address.equals(address)
+          && !link.loop.isShuttingDown()) {
         return link;
       }
     }
@@ -127,6 +137,9 @@ public final class GrpcTransport implements Transport {
     if (link == null) {
       Endpoint address = endpoint.direct();
       boolean isFirst = links.stream().noneMatch(other -> other.address.equals(address));
+      if (firstLoop.isShuttingDown()) {
+        firstLoop = NetworkThreads.next();
+      }
       EventLoop loop = isFirst ? firstLoop : NetworkThreads.next();
       link = new Link(address, firstAddresses.getOrDefault(address, 0), use, loop, channels);
       links.add(link);
@@ -135,13 +148,30 @@ public final class GrpcTransport implements Transport {
     return link;
   }
 
+  /** Registers a stream. Its creator holds the lock since it has chosen the connection. */
+  synchronized void add(GrpcStream<?, ?> stream) {
+    streams.add(stream);
+  }
+
+  /** Closes the connections of a dead loop and fails their streams, on that loop's thread. */
+  void failStreams(EventLoop dead) {
+    List<GrpcStream<?, ?>> open;
+    synchronized (this) {
+      open = List.copyOf(streams);
+      links.stream().filter(link -> link.loop.equals(dead)).forEach(Link::closeSocket);
+      retire(link -> link.loop.equals(dead));
+    }
+    open.forEach(stream -> stream.failIfOn(dead));
+  }
+
   /**
    * Removes a stream from its connection, on the network thread. One unused connection of each kind
    * stays open for the next.
    *
    * @param hasWorked if false, a connection other than the lasting one is retired
    */
-  synchronized void leave(Link link, boolean hasWorked) {
+  synchronized void leave(GrpcStream<?, ?> stream, Link link, boolean hasWorked) {
+    streams.remove(stream);
     boolean isUseless =
         link.streams == 1 && (!link.isConnected() || find(link.address, link.use, 1) != null);
     link.streams--;
@@ -211,6 +241,6 @@ public final class GrpcTransport implements Transport {
       abandonAll();
     }
     // Outside the lock: this waits for the network threads, which take the lock to close streams.
-    NetworkThreads.leave();
+    NetworkThreads.leave(this);
   }
 }

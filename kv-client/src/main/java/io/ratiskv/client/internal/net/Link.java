@@ -172,12 +172,21 @@ final class Link {
     checkRelay();
   }
 
+  /** Closes the socket without its event loop, which has died. */
+  void closeSocket() {
+    Channel last = socket;
+    if (last != null) {
+      last.unsafe().closeForcibly();
+    }
+  }
+
   /** Runs a task on the network thread. Thread-safe. */
   void execute(Runnable task) {
     try {
       loop.execute(task);
     } catch (RejectedExecutionException e) {
       // The last client has closed, which has stopped the threads and closed all channels.
+      // Or the loop has died, and its thread fails the streams.
     }
   }
 }

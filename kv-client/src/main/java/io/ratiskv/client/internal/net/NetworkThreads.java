@@ -4,8 +4,10 @@ import io.ratiskv.internal.CriticalThreads;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.SynchronousQueue;
@@ -29,6 +31,9 @@ import org.apache.ratis.thirdparty.io.netty.util.concurrent.FastThreadLocal;
  *
  * <p>gRPC's default threads, and those of Netty's event loop groups, would linger for a second or
  * more.
+ *
+ * <p>An {@link Error} can end an event loop. Netty then neither closes its connections nor reports
+ * anything, so the ending thread fails their streams, and later connections get a new loop.
  */
 public final class NetworkThreads {
   /** Half of the cores; the other half is left to the application. */
@@ -39,6 +44,9 @@ public final class NetworkThreads {
 
   private static final long HELPER_IDLE_SECONDS = 1;
   private static final long POLL_NANOS = 200_000;
+
+  private static final int RECOVERY_ATTEMPTS = 600;
+  private static final long RECOVERY_PAUSE_NANOS = 100_000_000;
 
   private static final ThreadFactory FACTORY = new DefaultThreadFactory("kv-net", true);
 
@@ -64,11 +72,18 @@ public final class NetworkThreads {
   private record Resources(
       List<EventLoop> loops,
       Map<EventLoop, ConnectQueue> connects,
-      List<ManagedChannel> channels,
+      Map<ManagedChannel, EventLoop> channels,
+      Set<GrpcTransport> transports,
       ExecutorService helpers,
       List<Thread> threads) {
     Resources() {
-      this(new ArrayList<>(), new HashMap<>(), new ArrayList<>(), newHelpers(), new ArrayList<>());
+      this(
+          new ArrayList<>(),
+          new HashMap<>(),
+          new HashMap<>(),
+          new HashSet<>(),
+          newHelpers(),
+          new ArrayList<>());
     }
   }
 
@@ -95,6 +110,12 @@ public final class NetworkThreads {
     users++;
   }
 
+  /** Adds a transport as a user, which is told when an event loop has died. */
+  static synchronized void join(GrpcTransport transport) {
+    join();
+    resources.transports.add(transport);
+  }
+
   /**
    * Returns the event loop for a new connection.
    *
@@ -103,6 +124,7 @@ public final class NetworkThreads {
   public static synchronized EventLoop next() {
     checkUsed(users > 0);
     List<EventLoop> loops = resources.loops;
+    loops.removeIf(EventLoop::isShuttingDown);
     if (loops.size() < MAX_LOOPS) {
       loops.add(newLoop());
     }
@@ -126,8 +148,19 @@ public final class NetworkThreads {
    */
   private static EventLoop newLoop() {
     List<EventLoop> created = new ArrayList<>();
+    Resources owner = resources;
+    ThreadFactory factory =
+        task ->
+            newThread(
+                () -> {
+                  try {
+                    task.run();
+                  } finally {
+                    recover(owner, created.get(0));
+                  }
+                });
     var unused =
-        new NioEventLoopGroup(1, NetworkThreads::newThread) {
+        new NioEventLoopGroup(1, factory) {
           @Override
           protected EventLoop newChild(Executor executor, Object... args) throws Exception {
             created.add(super.newChild(executor, args));
@@ -137,6 +170,43 @@ public final class NetworkThreads {
     // Start the thread now. Otherwise the shutdown would start it, and close would not wait for it.
     created.get(0).execute(() -> {});
     return created.get(0);
+  }
+
+  /** Runs on the thread of a loop that has ended, and retries while the heap is full. */
+  private static void recover(Resources owner, EventLoop ended) {
+    for (int attempt = 0; attempt < RECOVERY_ATTEMPTS; attempt++) {
+      try {
+        abandon(owner, ended);
+        return;
+      } catch (OutOfMemoryError e) {
+        LockSupport.parkNanos(RECOVERY_PAUSE_NANOS);
+      }
+    }
+  }
+
+  @SuppressWarnings("ReferenceEquality") // The last user replaces the resources when it leaves.
+  private static void abandon(Resources owner, EventLoop ended) {
+    List<GrpcTransport> transports;
+    List<ManagedChannel> channels = new ArrayList<>();
+    synchronized (NetworkThreads.class) {
+      if (owner != resources) {
+        return;
+      }
+      transports = List.copyOf(owner.transports);
+      for (Map.Entry<ManagedChannel, EventLoop> open : owner.channels.entrySet()) {
+        if (open.getValue().equals(ended)) {
+          channels.add(open.getKey());
+        }
+      }
+      // They cannot terminate without their loop, so the last user must not wait for them.
+      channels.forEach(owner.channels::remove);
+      owner.loops.remove(ended);
+      owner.connects.remove(ended);
+    }
+    for (GrpcTransport transport : transports) {
+      transport.failStreams(ended);
+    }
+    channels.forEach(ManagedChannel::shutdownNow);
   }
 
   private static void checkUsed(boolean used) {
@@ -161,14 +231,22 @@ public final class NetworkThreads {
     checkUsed(resources.loops.contains(loop));
     ManagedChannel channel =
         builder.eventLoopGroup(loop).offloadExecutor(resources.helpers).build();
-    resources.channels.removeIf(ManagedChannel::isTerminated);
-    resources.channels.add(channel);
+    resources.channels.keySet().removeIf(ManagedChannel::isTerminated);
+    resources.channels.put(channel, loop);
     return channel;
   }
 
   /** Returns the number of users, for tests. */
   public static synchronized int users() {
     return users;
+  }
+
+  /** Removes a transport, like {@link #leave()}. */
+  static void leave(GrpcTransport transport) {
+    synchronized (NetworkThreads.class) {
+      resources.transports.remove(transport);
+    }
+    leave();
   }
 
   /** Removes a user. The last one closes all open channels and stops the threads. */
@@ -182,11 +260,11 @@ public final class NetworkThreads {
       last = resources;
       resources = new Resources();
     }
-    last.channels.forEach(ManagedChannel::shutdownNow);
+    last.channels.keySet().forEach(ManagedChannel::shutdownNow);
     boolean isOwnThread = last.threads.contains(Thread.currentThread());
     long end = System.nanoTime() + TIMEOUT.toNanos();
     // A channel that is still open needs its thread; without it gRPC logs an error.
-    long quietSeconds = !isOwnThread && areTerminated(last.channels, end) ? 0 : 1;
+    long quietSeconds = !isOwnThread && areTerminated(last.channels.keySet(), end) ? 0 : 1;
     last.helpers.shutdown();
     for (EventLoop loop : last.loops) {
       var unused = loop.shutdownGracefully(quietSeconds, 2 * quietSeconds, TimeUnit.SECONDS);
@@ -205,7 +283,7 @@ public final class NetworkThreads {
     FastThreadLocal.removeAll();
   }
 
-  private static boolean areTerminated(List<ManagedChannel> open, long end) {
+  private static boolean areTerminated(Set<ManagedChannel> open, long end) {
     try {
       for (ManagedChannel channel : open) {
         if (!channel.awaitTermination(end - System.nanoTime(), TimeUnit.NANOSECONDS)) {
