@@ -58,6 +58,10 @@ class RatisInternalsTest {
       GrpcConnections
         thirdparty.io.grpc.netty.NettyServerBuilder channelFactory:ChannelFactory
           bossEventLoopGroupPool:ObjectPool workerEventLoopGroupPool:ObjectPool
+      WritingThread
+        server.raftlog.segmented.SegmentedRaftLog fileLogWorker:SegmentedRaftLogWorker
+        server.raftlog.segmented.SegmentedRaftLogWorker running:boolean
+          workerThreadExecutor:ExecutorService
       InterruptedClose
         server.impl.RaftServerImpl closeFinishedLatch:CountDownLatch lifeCycle:LifeCycle
         util.LifeCycle current:AtomicReference

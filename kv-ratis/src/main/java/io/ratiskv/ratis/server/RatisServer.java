@@ -6,6 +6,7 @@ import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.ToolRequests;
 import io.ratiskv.ratis.server.log.ApplyingThread;
 import io.ratiskv.ratis.server.log.LogWorkarounds;
+import io.ratiskv.ratis.server.log.WritingThread;
 import io.ratiskv.ratis.server.settings.RaftSettings;
 import io.ratiskv.ratis.server.transport.DivisionWorkarounds;
 import io.ratiskv.ratis.server.transport.RaftPorts;
@@ -55,6 +56,7 @@ public final class RatisServer implements Closeable {
   private final AtomicReference<@Nullable FormerCluster> formerCluster = new AtomicReference<>();
   private volatile RaftServer.@Nullable Division started;
   private volatile @Nullable ApplyingThread applying;
+  private volatile @Nullable WritingThread writing;
 
   /** The division once it has run. Unlike {@link #started}, it remains for a repeated close. */
   private volatile RaftServer.@Nullable Division ran;
@@ -136,6 +138,7 @@ public final class RatisServer implements Closeable {
       started = division;
       DivisionWorkarounds.start(division);
       ran = division;
+      writing = new WritingThread(division);
     } catch (IOException | RuntimeException e) {
       // Ratis wraps the state machine's exceptions.
       for (Throwable cause = e; cause != null; cause = cause.getCause()) {
@@ -187,9 +190,18 @@ public final class RatisServer implements Closeable {
     return guard;
   }
 
-  /** Restores metadata files that Ratis failed to write. Call it a few times a second. */
+  /**
+   * Restores metadata files that Ratis failed to write, and halts the server if nothing writes its
+   * log any more. Call it a few times a second.
+   */
   public void checkFiles() {
     guard.check();
+    WritingThread thread = writing;
+    if (thread != null && thread.hasDied()) {
+      writing = null;
+      String message = "the thread that writes the Raft log has died, probably in a full heap";
+      guard.halt(Fatal.Reason.LOG_FAILED, message, new IllegalStateException(message));
+    }
   }
 
   @Override
