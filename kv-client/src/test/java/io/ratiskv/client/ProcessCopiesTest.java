@@ -128,6 +128,28 @@ class ProcessCopiesTest {
   }
 
   @Test
+  void aCopyThatHasReconnectedBeforeItsClockIsCorrectedGetsANewSession() {
+    reconnect();
+    assertThat(open(9)).isEqualTo(nonce);
+    pause();
+    KvFuture<PutResult> put = client.put("k", "after");
+
+    assertThat(open(10)).isNotEqualTo(nonce);
+    assertAppliedAs(put, 10, 1);
+  }
+
+  @Test
+  void aWriteThatWaitedForAConnectionAtTheCheckpointIsSentInTheSessionOfEachCopy() {
+    stream.disconnect();
+    KvFuture<PutResult> waiting = client.put("k", "waiting");
+    pause();
+    stream = transport.welcome();
+
+    assertThat(open(10)).isNotEqualTo(nonce);
+    assertAppliedAs(waiting, 10, 1);
+  }
+
+  @Test
   void aResponseFromBeforeASecondPauseDoesNotConfirmTheSession() {
     pause();
     KvFuture<PutResult> put = client.put("k", "after");

@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A process can only be copied while it is paused, and only one copy can continue a connection.
  * So after a pause, the nonce is known to be exclusive once the stream from before the pause has
- * answered a new request. If that stream is lost first, the nonce must be replaced. Guarded by the
- * engine's lock.
+ * answered a new request. If that stream is lost first, the nonce must be replaced. A copy may see
+ * its pause only when its clock is corrected, after it has reconnected. So only the stream on which
+ * the nonce was first sent counts. Guarded by the engine's lock.
  */
 final class SessionNonce {
   private static final SecureRandom RANDOM = new SecureRandom();
@@ -31,6 +32,7 @@ final class SessionNonce {
   /** The sum of the pauses up to which the nonce is known to be exclusive. */
   private long pausedAtCheck;
 
+  private boolean hasChangedStream;
   private boolean mayBeShared;
 
   /**
@@ -68,6 +70,7 @@ final class SessionNonce {
   /** Records that the client has a new stream. */
   void reconnected() {
     mayBeShared = !isExclusive();
+    hasChangedStream = bytes != null;
   }
 
   /** Returns whether the session may take new batches. */
@@ -78,6 +81,7 @@ final class SessionNonce {
 
   /** Returns whether the nonce can never be known as exclusive again. */
   boolean mayBeShared() {
+    mayBeShared |= hasChangedStream && !isExclusive();
     return mayBeShared;
   }
 }
