@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
-import io.ratiskv.client.LogReader;
+import io.ratiskv.internal.AdminConnection;
+import io.ratiskv.internal.OperatorCalls;
+import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.ReadLogReply;
+import io.ratiskv.protocol.v1.ReadLogRequest;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.testing.Slow;
-import java.io.IOException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -25,7 +27,7 @@ class BackupHoldIT {
       String server = cluster.endpoint(cluster.leader());
       try (KvClient kv = KvClient.builder().endpoints(server).timeout(Eventually.TIMEOUT).build();
           KvAdmin admin = KvAdmin.withTimeout(Eventually.TIMEOUT);
-          LogReader log = admin.logReader(server)) {
+          AdminConnection log = OperatorCalls.get().connect(admin, server)) {
         kv.put("key", "first");
         long first = read(log, 0).getFirstIndex();
         for (int i = 0; i < 10; i++) {
@@ -54,7 +56,9 @@ class BackupHoldIT {
     }
   }
 
-  private static ReadLogReply read(LogReader log, long firstIndex) throws IOException {
-    return ReadLogReply.parseFrom(log.read(firstIndex, false));
+  private static ReadLogReply read(AdminConnection log, long firstIndex) {
+    return log.call(
+        AdminGrpc.getReadLogMethod(),
+        ReadLogRequest.newBuilder().setFirstIndex(firstIndex).build());
   }
 }

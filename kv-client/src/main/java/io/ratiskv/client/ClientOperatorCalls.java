@@ -1,11 +1,16 @@
 package io.ratiskv.client;
 
+import io.ratiskv.client.internal.net.Endpoint;
+import io.ratiskv.client.internal.net.NetworkThreads;
 import io.ratiskv.client.internal.stream.ScanCall;
+import io.ratiskv.internal.AdminConnection;
 import io.ratiskv.internal.OperatorCalls;
+import io.ratiskv.protocol.v1.AdminGrpc.AdminBlockingStub;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
 import java.util.function.ObjIntConsumer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
@@ -38,23 +43,48 @@ final class ClientOperatorCalls extends OperatorCalls<KvClient, KvAdmin> {
   }
 
   @Override
+  public AdminConnection connect(KvAdmin admin, String endpoint) {
+    Endpoint server = Endpoint.parse(endpoint);
+    NetworkThreads.join();
+    ManagedChannel channel;
+    try {
+      channel = admin.connect(server);
+    } catch (RuntimeException e) {
+      NetworkThreads.leave();
+      throw e;
+    }
+    return new AdminConnection() {
+      @Override
+      public <Q, R> R call(MethodDescriptor<Q, R> method, Q request) {
+        return admin.call(server, channel, stub -> send(stub, method, request));
+      }
+
+      @Override
+      public void close() {
+        channel.shutdownNow();
+        NetworkThreads.leave();
+      }
+    };
+  }
+
+  @Override
   public <Q, R> R call(KvAdmin admin, String endpoint, MethodDescriptor<Q, R> method, Q request) {
-    return admin.invoke(
-        endpoint,
-        stub -> {
-          try {
-            return ClientCalls.blockingUnaryCall(
-                stub.getChannel(), method, stub.getCallOptions(), request);
-          } catch (StatusRuntimeException e) {
-            if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
-              throw e;
-            }
-            throw Status.FAILED_PRECONDITION
-                .withDescription(
-                    "this server or its leader is too old for the command; upgrade all servers to"
-                        + " release 0.8.0 or later")
-                .asRuntimeException();
-          }
-        });
+    return admin.invoke(endpoint, stub -> send(stub, method, request));
+  }
+
+  private static <Q, R> R send(AdminBlockingStub stub, MethodDescriptor<Q, R> method, Q request) {
+    try {
+      return ClientCalls.blockingUnaryCall(
+          stub.getChannel(), method, stub.getCallOptions(), request);
+    } catch (StatusRuntimeException e) {
+      if (e.getStatus().getCode() != Status.Code.UNIMPLEMENTED) {
+        throw e;
+      }
+      throw Status.FAILED_PRECONDITION
+          .withDescription(
+              "this server or its leader is too old for the command; upgrade all servers to"
+                  + " release 0.8.0 or later")
+          .asRuntimeException();
+    }
   }
 }

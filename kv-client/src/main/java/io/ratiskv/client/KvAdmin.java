@@ -303,15 +303,6 @@ public final class KvAdmin implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns a reader of one server's log, with this client's settings. The caller must close it.
-   *
-   * @param endpoint {@code host:port}
-   */
-  public LogReader logReader(String endpoint) {
-    return new LogReader(this, parse(endpoint));
-  }
-
   /** Closes this client, so that further calls fail with {@link ClientClosedException}. */
   @Override
   public void close() {

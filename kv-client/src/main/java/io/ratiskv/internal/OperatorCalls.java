@@ -39,6 +39,9 @@ public abstract class OperatorCalls<C, A> {
    */
   public abstract void scanSizes(C client, String prefix, ObjIntConsumer<ByteString> entries);
 
+  /** Opens a connection whose calls the server at the endpoint serves itself. */
+  public abstract AdminConnection connect(A admin, String endpoint);
+
   /** Makes a unary call as the admin client makes its own. An older server's is a refusal. */
   public abstract <Q, R> R call(A admin, String endpoint, MethodDescriptor<Q, R> method, Q request);
 }

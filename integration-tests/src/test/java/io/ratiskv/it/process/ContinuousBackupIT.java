@@ -77,7 +77,7 @@ class ContinuousBackupIT {
     servers.leader();
     KvProgram.Result tooOld = KvProgram.run(backupCommand());
     assertThat(tooOld.exitCode()).isEqualTo(3);
-    assertThat(tooOld.output()).contains("needs release 0.8.0 or later");
+    assertThat(tooOld.output()).contains("release 0.8.0 or later");
 
     servers.runFrom(KvProgram.classPath());
     servers.runOn(Engines.MIXED);

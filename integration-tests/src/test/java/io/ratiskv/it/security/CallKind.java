@@ -13,14 +13,16 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.KvFuture;
 import io.ratiskv.client.Lease;
-import io.ratiskv.client.LogReader;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.Resolution;
 import io.ratiskv.client.Scan;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.internal.AdminConnection;
+import io.ratiskv.internal.OperatorCalls;
 import io.ratiskv.protocol.FeatureLevel;
-import io.ratiskv.protocol.v1.ReadLogReply;
+import io.ratiskv.protocol.v1.AdminGrpc;
+import io.ratiskv.protocol.v1.ReadLogRequest;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -189,9 +191,12 @@ enum CallKind {
   },
   READ_LOG(Needs.ANY_STATE, "ReadLog") {
     @Override
-    void make(Caller c) throws IOException {
-      try (LogReader log = c.admin().logReader(c.endpoint())) {
-        assertThat(ReadLogReply.parseFrom(log.read(0, false)).getEndpointsList()).isNotEmpty();
+    void make(Caller c) {
+      try (AdminConnection log = OperatorCalls.get().connect(c.admin(), c.endpoint())) {
+        assertThat(
+                log.call(AdminGrpc.getReadLogMethod(), ReadLogRequest.getDefaultInstance())
+                    .getEndpointsList())
+            .isNotEmpty();
       }
     }
   },

@@ -131,9 +131,19 @@ final class ConnectHandler implements StreamObserver<ClientMessage> {
     Consumer<Reply> observer = Client.NO_OBSERVER;
     try {
       if (refusal == null) {
-        List<Operation> operations = check(command);
-        steps = OperationDecoder.steps(operations, committer.raft().state().isOnDisk());
-        observer = access.client().sent(operations, command.getBatch().getOperations());
+        check(command);
+        ByteString encoded = command.getBatch().getOperations();
+        boolean isOnDisk = committer.raft().state().isOnDisk();
+        // Plain puts have no lease, so only a sample needs them decoded.
+        boolean mayBePlain = command.hasBatch() && access.client().sample() == null;
+        int plainSteps = mayBePlain ? OperationDecoder.stepsOfPlainPuts(encoded, isOnDisk) : -1;
+        if (plainSteps >= 0) {
+          steps = plainSteps;
+        } else {
+          List<Operation> operations = decode(command);
+          steps = OperationDecoder.steps(operations, isOnDisk);
+          observer = access.client().sent(operations, encoded);
+        }
         refusal = refusal(command);
       }
       if (refusal == null && command.hasBatch()) {
@@ -148,20 +158,27 @@ final class ConnectHandler implements StreamObserver<ClientMessage> {
         refusal);
   }
 
-  /** Validates a command, and returns its operations if it is a batch. */
-  private List<Operation> check(Command.Builder command) throws MalformedException {
+  /** Validates and returns the operations of a batch; other commands have none. */
+  private List<Operation> decode(Command.Builder command) throws MalformedException {
+    if (!command.hasBatch()) {
+      return List.of();
+    }
+    Batch batch = command.getBatch();
+    KvState state = committer.raft().state();
+    return OperationDecoder.validate(batch.getOperations(), state.featureLevel());
+  }
+
+  /** Validates a command, except for the operations of a batch. */
+  private static void check(Command.Builder command) throws MalformedException {
     if (command.hasBatch()) {
       Batch batch = command.getBatch();
       EntryDecoder.checkSequenceNumbers(batch.getSequence(), batch.getFirstUnanswered());
-      KvState state = committer.raft().state();
-      return OperationDecoder.validate(batch.getOperations(), state.featureLevel());
     } else if (command.hasOpen()) {
       EntryDecoder.checkNonce(command.getOpen().getNonce().size());
     } else if (command.hasFence()) {
       Fence fence = command.getFence();
       EntryDecoder.checkFence(fence.getSequence(), fence.getFirstUnanswered());
     }
-    return List.of();
   }
 
   /**

@@ -2,6 +2,7 @@ package io.ratiskv.service.diagnostics;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.BatchResult;
+import io.ratiskv.protocol.v1.Entry;
 import io.ratiskv.protocol.v1.LoadReport;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.ReadResult;
@@ -47,7 +48,11 @@ public final class LoadSample {
   private final Map<Client.Id, Counted> clients = new HashMap<>();
 
   private final Tally all = new Tally();
+  private final KeySample prefixes = new KeySample();
+
+  /** Lacks the keys of scans, because one long scan would displace all others. */
   private final KeySample keys = new KeySample();
+
   private boolean hasEnded;
 
   LoadSample() {}
@@ -64,13 +69,13 @@ public final class LoadSample {
   public synchronized void replied(Client client, ScanRequest request, Object reply) {
     if (reply instanceof WatchReply watch && watch.getStateCount() + watch.getChangesCount() > 0) {
       Tally own = tallyOf(client);
-      watch.getStateList().forEach(it -> add(own, Event.READ, it.getKey(), it.getValue().size()));
+      watch.getStateList().forEach(it -> addScanned(own, it));
       watch.getChangesList().forEach(it -> add(own, Event.READ, it.getKey(), it.getValue().size()));
     } else if (reply instanceof ScanReply scan && scan.getResultsCount() > 0) {
       read(client, request.getInView().getKeysList(), scan.getResultsList());
     } else if (reply instanceof ScanReply scan && scan.getEntriesCount() > 0) {
       Tally own = tallyOf(client);
-      scan.getEntriesList().forEach(it -> add(own, Event.READ, it.getKey(), it.getValue().size()));
+      scan.getEntriesList().forEach(it -> addScanned(own, it));
     } else if (reply instanceof ScanReply scan && scan.getDone()) {
       // A count, or an empty range.
       add(tallyOf(client), Event.READ, request.getFrom(), 0);
@@ -161,7 +166,17 @@ public final class LoadSample {
     all.add(event, bytes);
     own.add(event, bytes);
     if (!key.isEmpty()) {
+      prefixes.add(key, event, bytes);
       keys.add(key, event, bytes);
+    }
+  }
+
+  private void addScanned(Tally own, Entry entry) {
+    if (!hasEnded) {
+      long bytes = (long) entry.getKey().size() + entry.getValue().size();
+      all.add(Event.READ, bytes);
+      own.add(Event.READ, bytes);
+      prefixes.add(entry.getKey(), Event.READ, bytes);
     }
   }
 
@@ -182,21 +197,22 @@ public final class LoadSample {
         .setAll(all.times(1))
         .setClients(
             LoadReport.Ranking.newBuilder().addAllRows(busiest.list()).setTotal(busiest.total()))
-        .setPrefixes(rank(keys.byPrefix(), limit))
-        .setKeys(rank(keys.byKey(), limit))
-        .setEstimated(keys.isEstimate())
+        .setPrefixes(rank(prefixes, prefixes.byPrefix(), limit))
+        .setKeys(rank(keys, keys.byKey(), limit))
+        .setEstimated(prefixes.isEstimate())
         .build();
   }
 
-  private LoadReport.Ranking.Builder rank(Map<ByteString, Tally> tallies, int limit) {
+  private static LoadReport.Ranking.Builder rank(
+      KeySample from, Map<ByteString, Tally> tallies, int limit) {
     TopRows<LoadReport.Row> rows = new TopRows<>(limit, RANKINGS, BUSIEST_FIRST);
     tallies.forEach(
         (key, tally) -> {
-          if (!keys.isNoise(tally)) {
+          if (!from.isNoise(tally)) {
             rows.add(
                 LoadReport.Row.newBuilder()
                     .setKey(key)
-                    .setCounts(tally.times(keys.scale()))
+                    .setCounts(tally.times(from.scale()))
                     .build());
           }
         });

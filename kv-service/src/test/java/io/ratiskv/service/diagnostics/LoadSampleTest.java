@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.LoadReport;
 import io.ratiskv.protocol.v1.ReadResult;
+import io.ratiskv.protocol.v1.ScanReply;
+import io.ratiskv.protocol.v1.ScanRequest;
 import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
@@ -54,6 +56,25 @@ class LoadSampleTest {
     LoadReport report = larger.end(10);
     assertThat(report.getEstimated()).isTrue();
     assertThat(names(report.getKeys())).containsExactly(padding + "hot");
+  }
+
+  @Test
+  void aLongScanDoesNotHideTheKeyWithATwentiethOfTheCalls() {
+    for (int page = 0; page < 1000; page++) {
+      ScanReply.Builder reply = ScanReply.newBuilder();
+      for (int i = 0; i < 1000; i++) {
+        reply.addEntriesBuilder().setKey(ByteString.copyFromUtf8("old/" + page + "-" + i));
+      }
+      sample.replied(Client.UNLISTED, ScanRequest.getDefaultInstance(), reply.build());
+    }
+    for (int i = 0; i < 4000; i++) {
+      read(i % 20 == 0 ? "users/hot" : "users/" + i);
+    }
+
+    LoadReport report = sample.end(1);
+
+    assertThat(names(report.getKeys())).containsExactly("users/hot");
+    assertThat(names(report.getPrefixes())).containsExactly("old/");
   }
 
   private void read(String key) {

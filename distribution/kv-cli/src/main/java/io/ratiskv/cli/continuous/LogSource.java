@@ -5,9 +5,12 @@ import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.client.AccessDeniedException;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
-import io.ratiskv.client.LogReader;
 import io.ratiskv.client.RefusedException;
+import io.ratiskv.internal.AdminConnection;
+import io.ratiskv.internal.OperatorCalls;
+import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.ReadLogReply;
+import io.ratiskv.protocol.v1.ReadLogRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -54,7 +57,7 @@ final class LogSource {
   private final String endpoint;
   private final Shared shared;
   private volatile Status status = new Status(State.NOT_ASKED, "", null, List.of());
-  private @Nullable LogReader reader;
+  private @Nullable AdminConnection connection;
   private boolean isDiskFailing;
 
   LogSource(String endpoint, Shared shared) {
@@ -86,9 +89,15 @@ final class LogSource {
     // A server that has been failing does not take the turn from the others.
     long turn = status.state() == State.SERVING ? shared.turn().take() : -1;
     try {
-      reader = reader == null ? shared.admin().logReader(endpoint) : reader;
+      connection =
+          connection == null ? OperatorCalls.get().connect(shared.admin(), endpoint) : connection;
       LogCopy copy = shared.copy();
-      return accept(ReadLogReply.parseFrom(reader.read(copy.nextIndex(), copy.isRestorable())));
+      ReadLogRequest request =
+          ReadLogRequest.newBuilder()
+              .setFirstIndex(copy.nextIndex())
+              .setRestorable(copy.isRestorable())
+              .build();
+      return accept(connection.call(AdminGrpc.getReadLogMethod(), request));
     } catch (KvException e) {
       boolean isRejected = e instanceof RefusedException || e instanceof AccessDeniedException;
       return failed(isRejected ? State.REJECTED : State.UNAVAILABLE, CommandException.reason(e), e);
@@ -148,9 +157,9 @@ final class LogSource {
   }
 
   private void disconnect() {
-    if (reader != null) {
-      reader.close();
-      reader = null;
+    if (connection != null) {
+      connection.close();
+      connection = null;
     }
   }
 

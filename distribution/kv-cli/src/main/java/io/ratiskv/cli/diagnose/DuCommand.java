@@ -3,6 +3,7 @@ package io.ratiskv.cli.diagnose;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ratiskv.cli.console.ExitCode;
+import io.ratiskv.cli.console.Printable;
 import io.ratiskv.cli.data.DataCommand;
 import io.ratiskv.cli.diagnose.PrefixSizes.Row;
 import io.ratiskv.client.KvAdmin;
@@ -99,7 +100,7 @@ public final class DuCommand extends DataCommand {
             .put("bytes", sizes.bytes())
             .put("rows", rows.stream().map(DuCommand::json).toList())
             .put("omitted", sizes.rows() - rows.size());
-    shell.say(Formats.json(all.toString()));
+    shell.say(Printable.json(all.toString()));
   }
 
   private static Json json(Row row) {

@@ -1,11 +1,6 @@
 package io.ratiskv.cli.diagnose;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CharsetDecoder;
-import java.util.HexFormat;
+import io.ratiskv.cli.console.Printable;
 import java.util.List;
 import java.util.Locale;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -44,58 +39,8 @@ final class Formats {
     return untrusted.isEmpty() ? "-" : key(ByteString.copyFromUtf8(untrusted));
   }
 
-  /** Escapes invisible characters and invalid bytes as {@code \xNN}, and doubles backslashes. */
+  /** Returns a key as {@link Printable} text. */
   static String key(ByteString key) {
-    StringBuilder shown = new StringBuilder();
-    CharsetDecoder decoder = UTF_8.newDecoder();
-    ByteBuffer bytes = key.asReadOnlyByteBuffer();
-    CharBuffer valid = CharBuffer.allocate(key.size());
-    while (bytes.hasRemaining()) {
-      decoder.reset().decode(bytes, valid.clear(), true);
-      valid.flip().codePoints().forEach(each -> append(shown, each));
-      if (bytes.hasRemaining()) {
-        escape(shown, bytes.get());
-      }
-    }
-    return shown.toString();
-  }
-
-  private static void append(StringBuilder shown, int codePoint) {
-    if (isInvisible(codePoint)) {
-      for (byte each : Character.toString(codePoint).getBytes(UTF_8)) {
-        escape(shown, each);
-      }
-    } else {
-      shown.append(codePoint == '\\' ? "\\\\" : Character.toString(codePoint));
-    }
-  }
-
-  private static void escape(StringBuilder shown, byte raw) {
-    shown.append("\\x").append(HexFormat.of().toHexDigits(raw));
-  }
-
-  /** Escapes the invisible characters that JSON permits in its strings. */
-  static String json(String json) {
-    StringBuilder shown = new StringBuilder();
-    json.codePoints()
-        .forEach(
-            each -> {
-              if (isInvisible(each)) {
-                for (char half : Character.toChars(each)) {
-                  shown.append("\\u").append(HexFormat.of().toHexDigits(half));
-                }
-              } else {
-                shown.appendCodePoint(each);
-              }
-            });
-    return shown.toString();
-  }
-
-  private static boolean isInvisible(int codePoint) {
-    int type = Character.getType(codePoint);
-    return type == Character.CONTROL
-        || type == Character.FORMAT
-        || type == Character.LINE_SEPARATOR
-        || type == Character.PARAGRAPH_SEPARATOR;
+    return Printable.of(key.toByteArray());
   }
 }

@@ -5,6 +5,7 @@ import io.ratiskv.cli.connection.LeaderCalls;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.DurationConverter;
 import io.ratiskv.cli.console.ExitCode;
+import io.ratiskv.cli.console.Printable;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
@@ -54,7 +55,7 @@ abstract class LeaderReport<R> implements Callable<Integer> {
   public final Integer call() {
     R reply = fetch();
     if (list.json) {
-      shell.say(Formats.json(json(reply).toString()));
+      shell.say(Printable.json(json(reply).toString()));
     } else {
       print(reply);
     }

@@ -14,14 +14,14 @@ import picocli.CommandLine.Parameters;
     name = "leases",
     header = "Shows who holds locks and other leased keys.",
     description = {
-      "Lists the leased keys, oldest first, with the client that renews each and the TTL that is"
+      "Lists the leased keys, least recently written first, with the client that renews each and the TTL that is"
           + " left. That covers locks, semaphores, elections, groups and claimed jobs. The oldest"
           + " key of a lock belongs to its holder, and the others to clients that wait.",
       "",
       "A new leader knows a lease's client from its next renewal, within a third of the TTL. "
           + LeaderReport.NEEDS
     },
-    footer = {"", "Example:", "  kv leases locks/nightly"})
+    footer = {"", "Example:", "  kv leases 'locks/nightly#'"})
 public final class LeasesCommand extends LeaderReport<LeasedKeyList> {
   @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Only keys with this prefix.")
   private String prefix = "";

@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
     description = {
       "Observes the leader for some time, and prints the busiest of each. Every key that a get, a"
           + " scan or a watch returns is a read. A write counts whether or not it is applied. A"
-          + " failed condition counts for the key that it tested.",
+          + " failed condition counts for the key that it tested. The keys of a scan count only for their prefixes, and the values that a transaction reads add no bytes.",
       "",
       "The counts of clients are exact. Under load, those of prefixes and keys are estimated from"
           + " a random sample, and rare ones are left out. If the leader changes, the command starts"
@@ -91,7 +91,9 @@ public final class TopCommand extends LeaderReport<LoadReport> {
   }
 
   private static String describe(ClientInfo client) {
-    return Stream.of(client.getName(), client.getAddress(), client.getPrincipal())
+    // Two spaces separate the fields, so a name must not have them.
+    return Stream.of(
+            client.getName().replaceAll(" +", " "), client.getAddress(), client.getPrincipal())
         .filter(part -> !part.isEmpty())
         .map(Formats::text)
         .collect(Collectors.joining("  "));

@@ -125,8 +125,8 @@ class DiagnosisTest {
       String both =
           "VERSION.*\n.* s  holder +%s .* locks/nightly#.*\n.* s  waiter +%s .* locks/nightly#.*\n"
               .formatted(ADDRESS, ADDRESS);
-      eventually(() -> assertThat(kv("leases", "locks/nightly")).matches(both));
-      assertThat(kv("leases", "locks/nightly", "--limit", "1")).contains("1 more not shown");
+      eventually(() -> assertThat(kv("leases", "locks/nightly#")).matches(both));
+      assertThat(kv("leases", "locks/nightly#", "--limit", "1")).contains("1 more not shown");
       assertThat(kv("leases", "other")).hasLineCount(1);
 
       cluster.snapshotNow();
@@ -136,7 +136,7 @@ class DiagnosisTest {
       }
 
       assertThat(top.join()).startsWith("In 1.0 s");
-      eventually(() -> assertThat(kv("leases", "locks/nightly")).matches(both));
+      eventually(() -> assertThat(kv("leases", "locks/nightly#")).matches(both));
     }
   }
 

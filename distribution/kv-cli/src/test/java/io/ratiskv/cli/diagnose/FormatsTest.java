@@ -2,6 +2,7 @@ package io.ratiskv.cli.diagnose;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.cli.console.Printable;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
@@ -19,6 +20,6 @@ class FormatsTest {
 
   @Test
   void aTerminalInterpretsNothingInJson() {
-    assertThat(Formats.json("é" + CONTROL_AND_BIDI)).isEqualTo("é\\u009b\\u202e");
+    assertThat(Printable.json("é" + CONTROL_AND_BIDI)).isEqualTo("é\\u009b\\u202e");
   }
 }

@@ -71,11 +71,17 @@ public final class OperationDecoder {
   /** Like {@link #check(ByteString, int)}, with the additional steps of a disk engine. */
   public static int check(ByteString operations, int featureLevel, boolean isOnDisk)
       throws MalformedException {
+    int steps = stepsOfPlainPuts(operations, isOnDisk);
+    return steps >= 0 ? steps : steps(validate(operations, featureLevel), isOnDisk);
+  }
+
+  /** Returns the steps of a valid batch of plain puts without decoding it; -1 for any other. */
+  public static int stepsOfPlainPuts(ByteString operations, boolean isOnDisk) {
     int puts = PlainPuts.count(operations);
-    if (puts > 0) {
-      return isOnDisk ? puts / DISK_READS_PER_STEP : 0;
+    if (puts == 0) {
+      return -1;
     }
-    return steps(validate(operations, featureLevel), isOnDisk);
+    return isOnDisk ? puts / DISK_READS_PER_STEP : 0;
   }
 
   /** Validates operations like {@link #check(ByteString, int)}, and returns them. */
