@@ -35,7 +35,9 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -261,11 +263,28 @@ public final class KvServer implements AutoCloseable {
       }
       return new KvServer(context, directory, gate, raft, service, membership);
     } catch (IOException | RuntimeException | Error e) {
-      closeAll(
-          service == null ? () -> {} : service::abort,
-          raft == null ? () -> {} : raft,
-          directory::close);
+      closeAfterFailedStart(service, raft, directory);
       throw e;
+    }
+  }
+
+  /** Retries for a minute while the heap is full, because no caller could close these later. */
+  private static void closeAfterFailedStart(
+      @Nullable KvService service, @Nullable RatisServer raft, DataDirectory directory)
+      throws IOException {
+    for (int attemptsLeft = 600; ; attemptsLeft--) {
+      try {
+        closeAll(
+            service == null ? () -> {} : service::abort,
+            raft == null ? () -> {} : raft,
+            directory::close);
+        return;
+      } catch (OutOfMemoryError e) {
+        if (attemptsLeft == 0) {
+          throw e;
+        }
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+      }
     }
   }
 

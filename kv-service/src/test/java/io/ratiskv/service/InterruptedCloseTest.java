@@ -12,22 +12,26 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.ratis.util.LifeCycle;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Slow
 class InterruptedCloseTest {
   @TempDir Path directory;
 
-  @Test
-  void aServerRestartsInItsJvmAfterAnErrorHasInterruptedTheCloseOfRatis() throws IOException {
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aServerRestartsInItsJvmAfterAnErrorHasInterruptedTheCloseOfRatis(boolean isOfDivision)
+      throws IOException {
     Member self = new Member("n1", endpoint(), endpoint());
     ServerConfig config = ServerConfig.builder("c", "n1", List.of(self), directory).build();
     Fatal ignored = (reason, message, cause) -> {};
     KvServer server = KvServer.start(config, ignored);
     Object division = RatisInternals.get(server.status().raft(), "division");
+    Object closed = isOfDivision ? division : RatisInternals.get(division, "proxy");
     // A close that ends before its first step.
-    ((LifeCycle) RatisInternals.get(division, "lifeCycle")).checkStateAndClose(() -> {});
+    ((LifeCycle) RatisInternals.get(closed, "lifeCycle")).checkStateAndClose(() -> {});
     server.kill();
 
     assertThatCode(() -> KvServer.start(config, ignored).close()).doesNotThrowAnyException();

@@ -6,7 +6,9 @@ import io.ratiskv.ratis.RatisInternals;
 import java.io.IOException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.util.LifeCycle;
 
 /**
@@ -17,12 +19,37 @@ import org.apache.ratis.util.LifeCycle;
 final class InterruptedClose {
   private InterruptedClose() {}
 
-  /** Closes a division again if necessary. It must have been started, and then closed. */
-  static void complete(RaftServer.Division division) throws IOException {
-    if (division.getInfo().getLifeCycleState() != LifeCycle.State.CLOSED
-        || ((CountDownLatch) RatisInternals.get(division, "closeFinishedLatch")).getCount() == 0) {
+  /** Closes what a closed server has left open. Does nothing after an ordinary close. */
+  static void complete(RaftServer server, RaftGroupId group) throws IOException {
+    RaftServer.Division division;
+    RaftStorage storage;
+    try {
+      division = server.getDivision(group);
+      storage = division.getRaftStorage();
+    } catch (IOException | IllegalStateException e) {
+      // The division has not got as far as locking its storage.
       return;
     }
+    LifeCycle.State state = division.getInfo().getLifeCycleState();
+    if (state == LifeCycle.State.CLOSING) {
+      return;
+    }
+    if (((CountDownLatch) RatisInternals.get(division, "closeFinishedLatch")).getCount() > 0) {
+      if (state == LifeCycle.State.CLOSED) {
+        reopen(division);
+      }
+      division.close();
+      // The applying thread does this, unless it has died.
+      division.getStateMachine().close();
+    }
+    if (division.getInfo().getLifeCycleState() == LifeCycle.State.CLOSED) {
+      // Ratis swallows an error in the first step, and skips the second after an earlier one.
+      storage.close();
+      server.getServerRpc().close();
+    }
+  }
+
+  private static void reopen(RaftServer.Division division) {
     Object lifeCycle = RatisInternals.get(division, "lifeCycle");
     try {
       @SuppressWarnings("unchecked") // This is the field's declared type.
@@ -34,8 +61,5 @@ final class InterruptedClose {
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("cannot access LifeCycle.current", e);
     }
-    division.close();
-    // The applying thread does this, unless it has died.
-    division.getStateMachine().close();
   }
 }

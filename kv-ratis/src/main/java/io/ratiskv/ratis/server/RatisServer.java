@@ -58,9 +58,6 @@ public final class RatisServer implements Closeable {
   private volatile @Nullable ApplyingThread applying;
   private volatile @Nullable WritingThread writing;
 
-  /** The division once it has run. Unlike {@link #started}, it remains for a repeated close. */
-  private volatile RaftServer.@Nullable Division ran;
-
   /**
    * Creates a server that waits for {@link #start}.
    *
@@ -137,7 +134,6 @@ public final class RatisServer implements Closeable {
       applying = new ApplyingThread(division);
       started = division;
       DivisionWorkarounds.start(division);
-      ran = division;
       writing = new WritingThread(division);
     } catch (IOException | RuntimeException e) {
       // Ratis wraps the state machine's exceptions.
@@ -215,10 +211,7 @@ public final class RatisServer implements Closeable {
     if (division != null) {
       awaitClosed(division);
     }
-    RaftServer.Division closed = ran;
-    if (closed != null) {
-      InterruptedClose.complete(closed);
-    }
+    InterruptedClose.complete(server, group);
     guard.checkStopped();
   }
 
