@@ -27,7 +27,8 @@ class DeploymentFilesTest {
   private static final Pattern FORBIDDEN =
       Pattern.compile("host(Network|PID|IPC|Path|Port):|privileged: true|runAsUser: 0");
 
-  private static final List<String> OF_THE_LAUNCHER = List.of("config", "server-java-opts");
+  private static final List<String> OF_THE_LAUNCHER =
+      List.of("config", "java-opts", "server-java-opts");
 
   @ParameterizedTest
   @ValueSource(
@@ -59,6 +60,23 @@ class DeploymentFilesTest {
     assertThat(manifest())
         .filteredOn(line -> line.startsWith("image:"))
         .containsExactly("image: ratis-kv:" + version.group(1));
+  }
+
+  @Test
+  void theBackupsManifestUsesTheSameImageAndSecurityContextAsTheServers() throws IOException {
+    List<String> backup =
+        Files.readAllLines(Path.of("../kv-dist/kubernetes/ratis-kv-backup.yaml")).stream()
+            .map(String::strip)
+            .toList();
+
+    assertThat(backup)
+        .containsAll(
+            manifest().stream()
+                .filter(
+                    line ->
+                        line.matches("(image|runAs\\w+|seccomp\\w+|allowPriv\\w+|capabilities):.*"))
+                .toList())
+        .noneMatch(FORBIDDEN.asPredicate());
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.ratiskv.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.client.Change;
 import io.ratiskv.client.Entry;
@@ -67,6 +68,19 @@ class TestClusterTest {
       position = watch.position();
     }
     kv.put("rows/1", "a");
+    // A follower's snapshot could otherwise precede the put.
+    try (KvAdmin admin = KvAdmin.withTimeout(TIMEOUT)) {
+      long applied =
+          cluster.endpoints().stream()
+              .mapToLong(each -> admin.status(each).raft().appliedIndex())
+              .max()
+              .orElseThrow();
+      for (String endpoint : cluster.endpoints()) {
+        await()
+            .atMost(TIMEOUT)
+            .until(() -> admin.status(endpoint).raft().appliedIndex() >= applied);
+      }
+    }
     cluster.snapshotNow();
     cluster.servers().forEach(cluster::kill);
     cluster.servers().forEach(cluster::restart);

@@ -112,9 +112,9 @@ public final class PastStates {
   /** Verifies the file before it passes on any key. Neither pass keeps the keys in memory. */
   private void readFile(Path file, KeyRange keys, LongSteps steps, Entries entries)
       throws IOException {
-    checkNoPoint("the backup file " + file);
     SnapshotWriter.Visitor visitor;
     try (InputStream in = steps.read("verifying the backup", file)) {
+      checkNoPoint("the backup file " + file);
       visitor = withTtls(SnapshotReader.visit(file.toString(), in, (key, value) -> {}), entries);
     }
     try (InputStream in = steps.read("reading the backup", file)) {

@@ -38,8 +38,7 @@ import picocli.CommandLine.Parameters;
       "",
       "Examples:",
       "  kv export > all.jsonl",
-      "  kv export config/ | gzip > config.jsonl.gz",
-      "  kv export users/ --backup /backups/kv --before 88213"
+      "  kv export config/ | gzip > config.jsonl.gz"
     })
 public final class ExportCommand extends DataCommand {
   /** Entries are printed in groups, which bounds the memory and detects a closed output. */
