@@ -283,6 +283,11 @@ class CallMatrixIT {
       boolean isChecked = state.leader == null || route == Route.RELAYED || call == CallKind.STATUS;
       return thrown instanceof WrongClusterException || !isChecked;
     }
+    boolean mayReachOlderServer = state.leader != null && route != Route.RELAYED;
+    if (call == CallKind.READ_LOG && mayReachOlderServer && thrown instanceof RefusedException) {
+      // Releases before 0.8.0 have no such method.
+      return true;
+    }
     if (call.featureLevel > state.featureLevel() && thrown instanceof RefusedException) {
       return true;
     }
