@@ -291,7 +291,7 @@ final class CommitQueue {
 
   private long pacedWaitNanos(boolean isFull, long now) {
     if (entries.isEmpty()) {
-      return isFull ? 0 : commitDelay.waitNanos(waitingWriteBytes, now);
+      return isFull ? 0 : commitDelay.waitNanos(now);
     }
     return pacing.waitNanos(
         entries.size(),
@@ -426,8 +426,7 @@ final class CommitQueue {
       entries.remove(entry);
       idle.finished(entry);
       writesInFlight -= entry.writes();
-      commitDelay.entryFinished(
-          entry.urgentRequests(), now - entry.createdNanos(), entry.applyNanos(now), now);
+      commitDelay.entryFinished(entry.urgentRequests(), now - entry.createdNanos(), now);
       sleeper = sleeper(now);
       notifyAll();
     }
@@ -452,10 +451,6 @@ final class CommitQueue {
       fallBackToEntry();
       LockSupport.unpark(thread);
     }
-  }
-
-  long nanoTime() {
-    return nanoTime.getAsLong();
   }
 
   synchronized Committer.Load load() {

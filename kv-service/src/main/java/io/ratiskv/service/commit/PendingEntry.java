@@ -44,9 +44,6 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
    */
   private int completed;
 
-  /** How long the entry was in flight before apply began; -1 until then. Guarded by this. */
-  private long commitNanos = -1;
-
   /**
    * Creates an empty entry that carries the leader's digest, for replicas to compare with theirs.
    */
@@ -97,11 +94,6 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
     return createdNanos;
   }
 
-  /** Returns for how long the entry has been applied; 0 if apply has not begun. */
-  long applyNanos(long now) {
-    return commitNanos < 0 ? 0 : now - createdNanos - commitNanos;
-  }
-
   /** Returns the log entry, still without the fields that {@link ClusterClock#stamp} adds. */
   LogEntry.Builder logEntry() {
     return logEntry;
@@ -109,7 +101,6 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
 
   @Override
   public synchronized void started(KvState state) {
-    commitNanos = queue.nanoTime() - createdNanos;
     serveReads(state);
   }
 

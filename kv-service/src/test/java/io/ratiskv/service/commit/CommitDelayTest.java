@@ -12,51 +12,36 @@ class CommitDelayTest {
 
   @Test
   void aSingleClientNeverWaits() {
-    commitDelay.entryFinished(1, ENTRY, 0, now);
+    commitDelay.entryFinished(1, ENTRY, now);
     commitDelay.requestArrived();
 
-    assertThat(commitDelay.waitNanos(0, now)).isZero();
+    assertThat(commitDelay.waitNanos(now)).isZero();
   }
 
   @Test
   void theCommitDelayEndsWhenAsManyRequestsHaveArrivedAsTheLastEntryHeld() {
-    commitDelay.entryFinished(3, ENTRY, 0, now);
+    commitDelay.entryFinished(3, ENTRY, now);
     commitDelay.requestArrived();
     commitDelay.requestArrived();
-    assertThat(commitDelay.waitNanos(0, now)).isPositive();
+    assertThat(commitDelay.waitNanos(now)).isPositive();
 
     commitDelay.requestArrived();
 
-    assertThat(commitDelay.waitNanos(0, now)).isZero();
+    assertThat(commitDelay.waitNanos(now)).isZero();
   }
 
   @Test
   void theCommitDelayIsNoLongerThanTheLastEntryTook() {
-    commitDelay.entryFinished(3, ENTRY, 0, now);
+    commitDelay.entryFinished(3, ENTRY, now);
 
-    assertThat(commitDelay.waitNanos(0, now)).isEqualTo(ENTRY);
-    assertThat(commitDelay.waitNanos(0, now + ENTRY)).isZero();
+    assertThat(commitDelay.waitNanos(now)).isEqualTo(ENTRY);
+    assertThat(commitDelay.waitNanos(now + ENTRY)).isZero();
   }
 
   @Test
   void theCommitDelayIsAtMostFiveMilliseconds() {
-    commitDelay.entryFinished(3, 1_000 * ENTRY, 0, now);
+    commitDelay.entryFinished(3, 1_000 * ENTRY, now);
 
-    assertThat(commitDelay.waitNanos(0, now)).isEqualTo(5_000_000);
-  }
-
-  @Test
-  void aLargeEntryIsNotDelayedIfTheLastOneWasSlowBecauseOfItsWork() {
-    commitDelay.entryFinished(3, ENTRY, ENTRY / 4, now);
-
-    assertThat(commitDelay.waitNanos(10_000, now)).isPositive();
-    assertThat(commitDelay.waitNanos(20_000, now)).isZero();
-  }
-
-  @Test
-  void aLargeEntryIsDelayedIfTheLastOneWaitedForTheDiskOrTheNetwork() {
-    commitDelay.entryFinished(3, ENTRY, ENTRY / 20, now);
-
-    assertThat(commitDelay.waitNanos(20_000, now)).isPositive();
+    assertThat(commitDelay.waitNanos(now)).isEqualTo(5_000_000);
   }
 }
