@@ -138,14 +138,18 @@ def follow(rig: Rig) -> None:
 
 def replay(rig: Rig) -> None:
     rig.start_servers(1)
-    rig.start_backup()
-    puts = ["bench", "--keys=100000", "--warm=1s"]
+    backup = rig.start_backup()
+    puts = ["bench", "--keys=20000", "--warm=1s"]
     rig.run(*puts, "--rate=80000", "--time=34s")
     rig.await_copied()
     assert len(list(rig.backups.glob("backup-*"))) == 1, "the log has a gap"
     seconds = rig.restore(rig.backups)
     print(f"{version()} puts restored in {seconds:.1f} s: {version() / seconds:.0f} a second")
 
+    # A restart begins a new log file, as the backup's own full backups do.
+    backup.terminate()
+    backup.wait()
+    rig.start_backup()
     index = rig.json("backup", rig.work / "full")["index"]
     full = (rig.work / "full").rename(rig.backups / time.strftime(f"backup-{index:018d}-%Y%m%dT%H%M%SZ", time.gmtime()))
     rig.run(*puts, "--rate=25000", "--time=1s")

@@ -46,7 +46,7 @@ public final class DiagnosticsHandler extends DiagnosticsGrpc.DiagnosticsImplBas
     /** Returns the reply, or null if there is a further step. */
     @Nullable A step();
 
-    /** Runs after the last step, also if the call has failed. */
+    /** Runs after the last step, even if the call has failed. */
     default void end() {}
   }
 

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Where a gRPC call comes from. It is only shown to operators, and grants nothing.
  *
- * @param address the client's address as host:port, also if a follower relays the call
+ * @param address the client's address as host:port, even if a follower relays the call
  * @param header the value of {@link Headers#CLIENT}; empty if there is none
  */
 public record CallOrigin(String address, String header) {
