@@ -9,9 +9,13 @@ import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
+import java.lang.ref.Reference;
+import java.lang.reflect.Method;
 import java.nio.file.Path;
 import java.util.List;
+import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.LifeCycle;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -35,6 +39,26 @@ class InterruptedCloseTest {
     server.kill();
 
     assertThatCode(() -> KvServer.start(config, ignored).close()).doesNotThrowAnyException();
+  }
+
+  @Test
+  void aServerRestartsInItsJvmAfterRatisHasClosedWithoutUnlockingItsStorage() throws Exception {
+    Member self = new Member("n1", endpoint(), endpoint());
+    ServerConfig config = ServerConfig.builder("c", "n1", List.of(self), directory).build();
+    Fatal ignored = (reason, message, cause) -> {};
+    KvServer server = KvServer.start(config, ignored);
+    var division = (RaftServer.Division) RatisInternals.get(server.status().raft(), "division");
+    Object storage = division.getRaftStorage().getStorageDir();
+    division.close();
+    // Ratis logs an error of the unlock, and completes its close.
+    Method lock = storage.getClass().getDeclaredMethod("lock");
+    lock.setAccessible(true);
+    lock.invoke(storage);
+    server.kill();
+
+    assertThatCode(() -> KvServer.start(config, ignored).close()).doesNotThrowAnyException();
+    // The garbage collector must not release the lock.
+    Reference.reachabilityFence(storage);
   }
 
   private static Member.Endpoint endpoint() {
