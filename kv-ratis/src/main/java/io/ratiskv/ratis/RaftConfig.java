@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param members the configured members, including this server
  * @param peerPort the port that peers connect to. Its credentials also authenticate this server's
  *     connections to them
- * @param adminPort the port for Ratis's own tools; null: none. Unless it is on a loopback address,
- *     all servers need the same port number, each on the host of its peer port. With TLS it accepts
+ * @param adminPort the port for Ratis's own tools, or null. Unless it is on a loopback address, all
+ *     servers need the same port number, each on the host of its peer port. With TLS it accepts
  *     only the admin role
  * @param segmentBytes the size of a log segment
  */
