@@ -56,9 +56,12 @@ class InterruptedCloseTest {
     lock.invoke(storage);
     server.kill();
 
-    assertThatCode(() -> KvServer.start(config, ignored).close()).doesNotThrowAnyException();
-    // The garbage collector must not release the lock.
-    Reference.reachabilityFence(storage);
+    try {
+      assertThatCode(() -> KvServer.start(config, ignored).close()).doesNotThrowAnyException();
+    } finally {
+      // The garbage collector must not release the lock.
+      Reference.reachabilityFence(storage);
+    }
   }
 
   private static Member.Endpoint endpoint() {
