@@ -50,7 +50,7 @@ final class FirstFailure implements Fatal {
         || Rejoin.isDataLost(cause);
   }
 
-  private static boolean isOutOfMemory(@Nullable Throwable failure) {
+  static boolean isOutOfMemory(@Nullable Throwable failure) {
     return failure instanceof OutOfMemoryError
         || (failure != null && isOutOfMemory(failure.getCause()));
   }

@@ -35,7 +35,9 @@ final class Supervisor implements AutoCloseable {
   private static final int STOP_BYTES = 2 << 20;
 
   private static final long THREAD_POLL_MILLIS = 1_000;
-  private static final long MEMORY_POLL_MILLIS = 100;
+
+  /** How often a step is repeated while the heap is full. */
+  static final long MEMORY_POLL_MILLIS = 100;
 
   /** Starts a server, as {@link KvServer} does. */
   interface Starter {
@@ -53,6 +55,7 @@ final class Supervisor implements AutoCloseable {
   private final Starter starter;
   private final Consumer<MemberFailure> listener;
   private final Thread thread;
+  private final HeapFit fit = new HeapFit();
 
   /**
    * The last failure message reported since the server last ran. Confined to the member's thread.
@@ -85,7 +88,7 @@ final class Supervisor implements AutoCloseable {
   private void run() {
     try {
       while (runAndReport()) {
-        Thread.sleep(RESTART_DELAY.toMillis());
+        fit.awaitRestart(RESTART_DELAY);
       }
     } catch (InterruptedException e) {
       become(State.ENDED, "closed");
@@ -96,6 +99,10 @@ final class Supervisor implements AutoCloseable {
   private boolean runAndReport() throws InterruptedException {
     try {
       MemberFailure failure = runServer();
+      if (!fit.ended(FirstFailure.isOutOfMemory(failure.cause()))) {
+        String message = "its data does not fit into the heap; raise -Xmx: " + failure.message();
+        failure = new MemberFailure(id, message, failure.cause(), true);
+      }
       become(failure.isFinal() ? State.ENDED : State.STOPPED, failure.message());
       notifyListener(failure);
       return !failure.isFinal();
@@ -153,10 +160,13 @@ final class Supervisor implements AutoCloseable {
     return failure.of(id);
   }
 
-  private static void awaitFailure(FirstFailure failure) throws InterruptedException {
+  private void awaitFailure(FirstFailure failure) throws InterruptedException {
     do {
       try {
         MemberThreads.watchRatisThreads();
+        if (fit.isOnTrial() && isRunning()) {
+          fit.becameReady();
+        }
       } catch (OutOfMemoryError e) {
         // The server may be intact, and the next round tries again.
       }

@@ -67,6 +67,25 @@ class SupervisorTest {
     }
   }
 
+  @Test
+  void aMemberThatFillsTheHeapAtEveryStartStopsPermanently() throws Exception {
+    Supervisor.Starter tooLarge =
+        (fatal, status) -> {
+          servers.add(fatal);
+          throw new OutOfMemoryError("no heap");
+        };
+    try (Supervisor member = Supervisor.start("n1", tooLarge, failures::add)) {
+      assertThat(member.awaitRunning(TIMEOUT)).isFalse();
+      await().until(() -> failures.size() == 2);
+
+      assertThat(servers).hasSize(3);
+      assertThat(failures)
+          .last()
+          .hasToString(
+              "member n1 stopped permanently: its data does not fit into the heap; raise -Xmx: no heap");
+    }
+  }
+
   /** Simulates a disk that fills up before the server has received all data. */
   @Test
   void theApplicationReceivesTheRootCauseOfAFailureDuringStartup() throws Exception {
