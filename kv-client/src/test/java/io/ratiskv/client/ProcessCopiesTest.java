@@ -92,6 +92,20 @@ class ProcessCopiesTest {
   }
 
   @Test
+  void aProcessThatIsFrozenAgainAndAgainLeavesOnlyItsFirstSessionBehind() {
+    for (long session = 10; session < 13; session++) {
+      pause();
+      reconnect();
+      KvFuture<PutResult> put = client.put("k", "after");
+      if (session > 10) {
+        assertThat(stream.take().getClose().getSession()).isEqualTo(session - 1);
+      }
+      open(session);
+      assertAppliedAs(put, session, 1);
+    }
+  }
+
+  @Test
   void anIdleCopyNeitherReopensNorClosesTheSessionOfItsOriginal() {
     pause();
     reconnect();

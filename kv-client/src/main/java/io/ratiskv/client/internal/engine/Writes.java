@@ -74,6 +74,9 @@ final class Writes {
   private final Tuning tuning;
   private Session session;
 
+  /** Whether a session has been left to the process from which this one may have been copied. */
+  private boolean hasLeftSession;
+
   Writes(Completions completions, Resolves resolves, Tuning tuning) {
     this.completions = completions;
     this.resolves = resolves;
@@ -146,7 +149,12 @@ final class Writes {
       return;
     }
     if (session.nonce.mayBeShared() && session.inFlight.isEmpty()) {
-      // The old session is left to expire, because the process that was copied may still use it.
+      // The first session is left to expire, because the process that was copied may still use it.
+      // Later ones are closed, or a process that is frozen often would exhaust the servers' limit.
+      if (hasLeftSession) {
+        close(to);
+      }
+      hasLeftSession |= hasSession();
       abandon("the process may have been copied", to);
     }
     boolean mayNumber = queue.isEmpty() || session.nonce.isExclusive();
