@@ -8,8 +8,10 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -94,6 +96,38 @@ class BlockingApplicationTest {
 
       assertThat(result(read)).isEqualTo("v");
     }
+  }
+
+  @Test
+  void callbacksThatLeaveASharedThreadKeepTheirOrderAndPassOneThatWaitsForThem() {
+    ScriptedTransport transport = new ScriptedTransport();
+    try (AsyncKvClient client =
+        Harness.scripted(transport).callbackExecutor(Runnable::run).buildAsync()) {
+      List<Integer> order = new CopyOnWriteArrayList<>();
+      CompletableFuture<Void> last = new CompletableFuture<>();
+      CompletableFuture<Void> first = client.put("k", "first").thenRun(last::join);
+      var server = transport.welcome();
+      server.open(9);
+      replyOnTheTimerThread(client, server);
+      List<CompletableFuture<Void>> later = new ArrayList<>();
+      for (int i = 0; i < 3; i++) {
+        int number = i;
+        later.add(client.put("k", "later").thenRun(() -> order.add(number)));
+        replyOnTheTimerThread(client, server);
+      }
+
+      later.forEach(Harness::result);
+      assertThat(first).isNotDone();
+      last.complete(null);
+      result(first);
+      assertThat(order).containsExactly(0, 1, 2);
+    }
+  }
+
+  private static void replyOnTheTimerThread(
+      AsyncKvClient client, ScriptedTransport.Session server) {
+    var reply = Messages.applied(server.takeBatch(), 10);
+    var unused = client.calls().engine().runAt(System.nanoTime(), () -> server.reply(reply));
   }
 
   @Test

@@ -1,6 +1,5 @@
 package io.ratiskv.client.internal.engine;
 
-import io.ratiskv.internal.CriticalThreads;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -50,15 +49,6 @@ public final class ClientThreads implements Executor {
             unfinished.decrementAndGet();
           }
         });
-  }
-
-  /** Runs a task on the calling thread, unless that is a network or timer thread. */
-  void runOffCriticalThreads(Runnable task) {
-    if (CriticalThreads.isCurrent()) {
-      execute(task);
-    } else {
-      task.run();
-    }
   }
 
   /** Waits for the client's other tasks, until {@code endNanos} or an interrupt. */

@@ -2,6 +2,7 @@ package io.ratiskv.client.internal.engine;
 
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.internal.ClientLog;
+import io.ratiskv.internal.CriticalThreads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -43,6 +44,15 @@ public final class Completions {
   private final AtomicLong bytes = new AtomicLong();
   private final Executor executor;
   private final ClientThreads threads;
+
+  /**
+   * The deliveries that the application's executor would have run on a network or timer thread.
+   * They keep the order that they would have had there.
+   */
+  private final SerialTasks directDeliveries;
+
+  /** The same for listeners. They have their own queue, because one may wait for a future. */
+  private final SerialTasks directListeners;
 
   /** Completes the futures unless the application has supplied an executor. */
   private final @Nullable SharedWorkers shared;
@@ -87,6 +97,8 @@ public final class Completions {
     this.threads =
         executor instanceof ClientThreads own ? own : new ClientThreads(new SharedWorkers());
     this.shared = executor instanceof ClientThreads ? threads.workers : null;
+    this.directDeliveries = new SerialTasks(threads);
+    this.directListeners = new SerialTasks(threads);
     this.delivered = delivered;
   }
 
@@ -255,7 +267,7 @@ public final class Completions {
             });
     deliveries.add(delivery);
     if (!offerToShared(delivery)) {
-      execute(delivery);
+      execute(delivery, directDeliveries);
     }
   }
 
@@ -303,11 +315,22 @@ public final class Completions {
    * if the executor rejects it, or if the executor would run it on a network or timer thread.
    */
   void execute(Runnable task) {
+    execute(task, directListeners);
+  }
+
+  private void execute(Runnable task, Executor ifCritical) {
     try {
       if (shared != null || task instanceof ClientThreads.Task) {
         threads.execute(task);
       } else {
-        executor.execute(() -> threads.runOffCriticalThreads(task));
+        executor.execute(
+            () -> {
+              if (CriticalThreads.isCurrent()) {
+                (isFinished ? threads : ifCritical).execute(task);
+              } else {
+                task.run();
+              }
+            });
       }
     } catch (RuntimeException e) {
       // The user's executor was shut down or is full; the futures must complete anyway.
@@ -320,7 +343,11 @@ public final class Completions {
    * Called by the ticker's thread.
    */
   void rescue() {
+    long now = System.nanoTime();
     for (Delivery delivery : deliveries) {
+      if (delivery.hasProgressed()) {
+        directDeliveries.progressed(now);
+      }
       if (delivery.isStuck()) {
         if (delivery.isQueued) {
           isSharedBlocked = true;
@@ -329,9 +356,11 @@ public final class Completions {
             isSharedBlocked = false;
           }
         }
-        execute(delivery);
+        execute(delivery, threads);
       }
     }
+    directDeliveries.rescue(now);
+    directListeners.rescue(now);
   }
 
   /** Completes the futures of all settled calls, and stops the threads. */
@@ -340,6 +369,8 @@ public final class Completions {
     isFinished = true;
     deliveries.forEach(delivery -> delivery.finish(end));
     threads.close(end);
+    // No tick follows that could let them pass a blocked listener.
+    directListeners.continueOnAnotherThread();
     ClientLog.flush(end);
   }
 
@@ -401,6 +432,11 @@ public final class Completions {
           LockSupport.parkNanos(this, POLL_NANOS);
         }
       }
+    }
+
+    /** Returns whether a future has been taken since the last call of {@link #isStuck}. */
+    boolean hasProgressed() {
+      return next.get() > Math.max(0, seen);
     }
 
     /**
