@@ -1,15 +1,14 @@
 package io.ratiskv.client;
 
 import static java.util.Objects.requireNonNull;
-import static java.util.stream.Collectors.toCollection;
 
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -19,13 +18,11 @@ import org.jspecify.annotations.Nullable;
  * call instead of its {@link Tx}. Doing so once is legitimate, for example to create a default
  * value. Not thread-safe.
  *
- * <p>Only writes that were applied count. An unconditional write that repeats one is rejected. A
- * conditional write is always sent, because only the servers know whether its conditions hold.
+ * <p>Only writes that were applied count. A write that repeats one is rejected, if it has no
+ * conditions or they hold in what the function has read. If only the servers can tell, it is sent,
+ * and the call ends if it was applied.
  */
 final class PlainWrites {
-  /** The call ends once conditional writes have replaced the function's own value this often. */
-  private static final int MAX_CONDITIONAL_REPEATS = 2;
-
   /** The outcome of a plain write. Thread-safe. */
   static final class Sent {
     /** Null if the write was not executed, or is conditional and has no response yet. */
@@ -51,10 +48,10 @@ final class PlainWrites {
    * @param inThen whether the write changes it if the conditions hold
    * @param inOtherwise whether the write changes it if they fail
    * @param readVersion the store version of the attempt's reads
-   * @param repeats how many attempts in a row have replaced the function's own earlier value
+   * @param hash the hash code of the write's operations on the key
    */
   private record Overwrite(
-      Sent sent, boolean inThen, boolean inOtherwise, long readVersion, int repeats) {
+      Sent sent, boolean inThen, boolean inOtherwise, long readVersion, int hash) {
     boolean isApplied() {
       Boolean held = sent.conditionsHeld;
       return held != null && (held ? inThen : inOtherwise);
@@ -70,11 +67,21 @@ final class PlainWrites {
   /** The scans to which this attempt has added a key. */
   private final Map<List<ByteString>, Overwrite> extended = new HashMap<>();
 
+  /** The repeats that this attempt has sent because their conditions might fail, by key. */
+  private final Map<ByteString, Overwrite> possibleRepeats = new HashMap<>();
+
   private @Nullable Tx tx;
   private @Nullable ReadSet reads;
 
-  /** Throws if conditional writes keep causing the conflicts. */
+  /** Throws if the last attempt has repeated a conditional write. */
   void startAttempt(Tx newTx, ReadSet newReads) {
+    possibleRepeats.forEach(
+        (key, write) -> {
+          if (write.isApplied()) {
+            throw conflict(key, "Such a write was applied in two attempts");
+          }
+        });
+    possibleRepeats.clear();
     current.forEach(this::remember);
     current.clear();
     // A function that has not reached its end may have more defaults to create.
@@ -87,14 +94,9 @@ final class PlainWrites {
   }
 
   private void remember(List<ByteString> read, Overwrite write) {
-    if (!write.isApplied()) {
-      return;
+    if (write.isApplied()) {
+      earlier.put(read, write);
     }
-    if (write.repeats >= MAX_CONDITIONAL_REPEATS) {
-      String history = "Such a write was applied in " + (write.repeats + 1) + " attempts";
-      throw conflict(read.get(0), history);
-    }
-    earlier.put(read, write);
   }
 
   /**
@@ -106,33 +108,51 @@ final class PlainWrites {
    */
   @Nullable Sent check(Operation operation, boolean isMapUpdate) {
     Transaction parts = operation.getTransaction();
-    Set<ByteString> then =
-        readKeysOf(operation.hasTransaction() ? parts.getThenList() : List.of(operation));
-    Set<ByteString> otherwise = readKeysOf(parts.getOtherwiseList());
+    var then = byReadKey(operation.hasTransaction() ? parts.getThenList() : List.of(operation));
+    var otherwise = byReadKey(parts.getOtherwiseList());
     if (then.isEmpty() && otherwise.isEmpty()) {
       return null;
     }
+    ReadSet seen = requireNonNull(reads);
     Sent sent = new Sent();
-    if (isMapUpdate || parts.getWhenCount() == 0) {
-      then.forEach(this::checkUnconditional);
+    boolean isConditional = !isMapUpdate && parts.getWhenCount() > 0;
+    if (!isConditional) {
       // The function need not wait for the response.
       sent.conditionsHeld = true;
-      then.forEach(key -> recordUnconditional(key, sent));
-    } else {
-      Stream.concat(then.stream(), otherwise.stream())
-          .forEach(
-              key -> recordConditional(key, sent, then.contains(key), otherwise.contains(key)));
     }
+    ConditionForecast forecast =
+        isConditional ? ConditionForecast.of(parts.getWhenList(), seen) : ConditionForecast.HOLD;
+    Map<ByteString, Overwrite> writes = new LinkedHashMap<>();
+    for (ByteString key :
+        Stream.concat(then.keySet().stream(), otherwise.keySet().stream()).toList()) {
+      List<Operation> operations = new ArrayList<>(then.getOrDefault(key, List.of()));
+      operations.addAll(otherwise.getOrDefault(key, List.of()));
+      Overwrite write =
+          new Overwrite(
+              sent,
+              then.containsKey(key),
+              otherwise.containsKey(key),
+              seen.version(),
+              operations.hashCode());
+      if (!isConditional || !restores(key, operations)) {
+        checkRepeat(key, write, forecast);
+      }
+      writes.put(key, write);
+    }
+    writes.forEach(this::record);
     return sent;
   }
 
-  /** Returns the keys that the operations change, and that a get or a scan has covered. */
-  private Set<ByteString> readKeysOf(List<Operation> operations) {
+  /** Groups operations by the keys that they change, and that a get or a scan has covered. */
+  private Map<ByteString, List<Operation>> byReadKey(List<Operation> operations) {
     ReadSet seen = requireNonNull(reads);
-    return operations.stream()
-        .flatMap(this::keysOf)
-        .filter(key -> seen.keys().contains(key) || seen.scanOf(key) != null)
-        .collect(toCollection(LinkedHashSet::new));
+    Map<ByteString, List<Operation>> byKey = new LinkedHashMap<>();
+    for (Operation operation : operations) {
+      keysOf(operation)
+          .filter(key -> seen.keys().contains(key) || seen.scanOf(key) != null)
+          .forEach(key -> byKey.computeIfAbsent(key, unused -> new ArrayList<>()).add(operation));
+    }
+    return byKey;
   }
 
   private Stream<ByteString> keysOf(Operation operation) {
@@ -146,25 +166,49 @@ final class PlainWrites {
     };
   }
 
-  private void checkUnconditional(ByteString key) {
+  /**
+   * Returns whether operations only restore what an earlier attempt wrote and another writer has
+   * replaced, as the refill of an emptied stock does.
+   */
+  private boolean restores(ByteString key, List<Operation> operations) {
+    Overwrite last = applied(List.of(key));
+    long version = requireNonNull(reads).versionOf(key);
+    if (last == null || version == last.sent.version) {
+      return false;
+    }
+    boolean accumulates =
+        operations.stream()
+            .map(Operation::getKind)
+            .anyMatch(kind -> kind == Operation.Kind.INCREMENT || kind == Operation.Kind.APPEND);
+    return version == 0 || (!accumulates && operations.hashCode() == last.hash);
+  }
+
+  private void checkRepeat(ByteString key, Overwrite write, ConditionForecast forecast) {
+    String history = historyOf(key);
+    if (history == null) {
+      return;
+    }
+    if (forecast == ConditionForecast.UNKNOWN) {
+      possibleRepeats.merge(key, write, PlainWrites::firstApplied);
+    } else if (forecast == ConditionForecast.HOLD ? write.inThen : write.inOtherwise) {
+      throw requireNonNull(tx).fail(conflict(key, history));
+    }
+  }
+
+  /** Returns why a write to a key would be a repeat; null if it would be none. */
+  private @Nullable String historyOf(ByteString key) {
     ReadSet seen = requireNonNull(reads);
     long version = seen.versionOf(key);
     // If the key is missing, nothing of the earlier write is left, so it may be created again.
     if (version != 0 && applied(List.of(key)) != null) {
-      throw requireNonNull(tx)
-          .fail(conflict(key, "That write was applied in an earlier attempt, and is not repeated"));
+      return "That write was applied in an earlier attempt, and is not repeated";
     }
     KeyRange scan = seen.scanOf(key);
     Overwrite inRange = scan == null ? null : applied(List.of(scan.from(), scan.end()));
     // If the key has changed since that attempt, the function reacts to another writer.
-    if (inRange != null && version <= inRange.readVersion) {
-      throw requireNonNull(tx)
-          .fail(
-              conflict(
-                  key,
-                  "An earlier attempt has changed that range too, so this write is not sent. If"
-                      + " each attempt should make such a write, give the write a condition"));
-    }
+    return inRange != null && version <= inRange.readVersion
+        ? "An earlier attempt has changed that range too, so this write is not sent"
+        : null;
   }
 
   private @Nullable Overwrite applied(List<ByteString> read) {
@@ -172,22 +216,18 @@ final class PlainWrites {
     return write != null && write.isApplied() ? write : null;
   }
 
-  private void recordUnconditional(ByteString key, Sent sent) {
+  private void record(ByteString key, Overwrite write) {
     ReadSet seen = requireNonNull(reads);
-    Overwrite write = new Overwrite(sent, true, false, seen.version(), 0);
-    current.put(List.of(key), write);
+    current.merge(List.of(key), write, PlainWrites::firstApplied);
     KeyRange scan = seen.scanOf(key);
     if (scan != null) {
-      (seen.versionOf(key) == 0 ? extended : current).put(List.of(scan.from(), scan.end()), write);
+      (seen.versionOf(key) == 0 ? extended : current)
+          .merge(List.of(scan.from(), scan.end()), write, PlainWrites::firstApplied);
     }
   }
 
-  private void recordConditional(ByteString key, Sent sent, boolean inThen, boolean inOtherwise) {
-    ReadSet seen = requireNonNull(reads);
-    Overwrite last = applied(List.of(key));
-    int repeats = last != null && last.sent.version == seen.versionOf(key) ? last.repeats + 1 : 0;
-    Overwrite write = new Overwrite(sent, inThen, inOtherwise, seen.version(), repeats);
-    current.merge(List.of(key), write, (first, next) -> first.isApplied() ? first : next);
+  private static Overwrite firstApplied(Overwrite first, Overwrite next) {
+    return first.isApplied() ? first : next;
   }
 
   private IllegalStateException conflict(ByteString key, String history) {

@@ -95,34 +95,83 @@ class PlainWritesTest {
   }
 
   @Test
-  void conditionalDeletesMayCleanUpARangeInSeveralAttempts() {
+  void conditionalDeletesDoNotDrainAScannedRange() {
     for (int i = 0; i < 4; i++) {
-      kv.put("holds/" + i, "outdated");
+      kv.put("jobs/" + i, "");
     }
-    run(
+    assertRejected(
         tx ->
-            tx.scan(Scan.of(KeyRange.prefix("holds/")).limit(1))
-                .forEach(hold -> kv.delete(hold.key(), If.version(hold.version()))));
-    assertThat(kv.count(KeyRange.prefix("holds/"))).isZero();
+            tx.scan(Scan.of(KeyRange.prefix("jobs/")).limit(1))
+                .forEach(job -> kv.delete(job.key(), If.version(job.version()))));
+    assertThat(kv.count(KeyRange.prefix("jobs/"))).isEqualTo(3);
+  }
+
+  @Test
+  void conditionalPutsDoNotFillAScannedRange() {
+    assertRejected(
+        tx -> kv.put("lines/" + tx.scan(KeyRange.prefix("lines/")).size(), "", If.absent()));
+    assertThat(kv.count(KeyRange.prefix("lines/"))).isOne();
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void aConditionalWriteThatKeepsReplacingItsOwnValueEndsTheCall(boolean inOtherwise) {
+  @ValueSource(strings = {"version", "value", "exists", "atLeast", "otherwise"})
+  void aWriteWhoseConditionHoldsInWhatWasReadIsAppliedOnce(String guard) {
     kv.put("stock", "20");
-    Transaction sale =
-        inOtherwise
-            ? new Transaction().when("stock", If.atMost(0)).otherwise().increment("stock", -1)
-            : new Transaction().when("stock", If.atLeast(1)).increment("stock", -1);
-    Consumer<Tx> slip =
+    assertRejected(
+        tx -> {
+          GetResult read = tx.get("stock");
+          Transaction sale = new Transaction();
+          switch (guard) {
+            case "version" -> sale.when("stock", If.version(read.version()));
+            case "value" -> sale.when("stock", If.value(read.value()));
+            case "exists" -> sale.when("stock", If.exists());
+            case "atLeast" -> sale.when("stock", If.atLeast(1));
+            default -> sale.when("stock", If.atMost(0)).otherwise();
+          }
+          kv.commit(sale.increment("stock", -1));
+        });
+    assertThat(kv.get("stock").valueAsString()).isEqualTo("19");
+  }
+
+  @Test
+  void aSaleIsNotRepeatedAfterAnotherClientsSale() {
+    kv.put("stock", "20");
+    assertRejected(
+        tx -> {
+          GetResult read = tx.get("stock");
+          long left = Long.parseLong(read.valueAsString());
+          kv.put("stock", Long.toString(left - 1), If.version(read.version()));
+          rival.increment("stock", -1);
+        });
+    assertThat(kv.get("stock").valueAsString()).isEqualTo("18");
+  }
+
+  @Test
+  void aWriteThatAnUnreadKeyAllowsOnlyOnceMayBeSentAgain() {
+    run(
         tx -> {
           tx.get("stock");
-          kv.commit(sale);
-        };
+          kv.commit(
+              new Transaction().when("done", If.absent()).put("done", "").increment("stock", 5));
+        });
+    assertThat(kv.get("stock").valueAsString()).isEqualTo("5");
+  }
+
+  @Test
+  void aWriteThatAnUnreadKeyAllowsAgainEndsTheCall() {
+    kv.put("stock", "20");
+    assertRejected(
+        tx -> {
+          tx.get("stock");
+          kv.commit(new Transaction().when("closed", If.absent()).increment("stock", -1));
+        });
+    assertThat(kv.get("stock").valueAsString()).isEqualTo("18");
+  }
+
+  private void assertRejected(Consumer<Tx> slip) {
     assertThatIllegalStateException()
         .isThrownBy(() -> run(slip))
-        .withMessageContainingAll("key \"stock\"", "applied in 3 attempts", "tx.map");
-    assertThat(kv.get("stock").valueAsString()).isEqualTo("17");
+        .withMessageContainingAll("conflicts with itself", "tx.map");
     assertThat(kv.get("result").found()).isFalse();
   }
 }
