@@ -20,10 +20,7 @@ public interface CallListener {
     INCREMENT,
     TRANSACTION,
     GET,
-    /**
-     * A read of several keys, or a whole call of {@link KvClient#read}, including its wait for a
-     * turn and its function. That ends as {@link End#NOT_APPLIED} if the function throws.
-     */
+    /** A read of several keys. By default, {@link #readEnded} reports this kind too. */
     GET_ALL,
     RESOLVE,
     EXPIRE,
@@ -51,6 +48,17 @@ public interface CallListener {
    * @param nanos the duration of the call in nanoseconds
    */
   void ended(Kind kind, End end, long nanos);
+
+  /**
+   * Called on the caller's thread when a whole call of {@link KvClient#read} completes; as {@link
+   * End#NOT_APPLIED} if the function throws. By default, calls {@link #ended} with {@link
+   * Kind#GET_ALL}.
+   *
+   * @param nanos the duration in nanoseconds, including the wait for a read view and the function
+   */
+  default void readEnded(End end, long nanos) {
+    ended(Kind.GET_ALL, end, nanos);
+  }
 
   /**
    * Called when an attempt of {@link KvClient#transact}, or of an update of a {@link KvMap}, is

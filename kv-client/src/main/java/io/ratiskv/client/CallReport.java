@@ -34,6 +34,12 @@ final class CallReport {
     }
   }
 
+  static void read(@Nullable CallListener listener, End end, long startNanos) {
+    if (listener != null) {
+      safely("CallListener", () -> listener.readEnded(end, System.nanoTime() - startNanos));
+    }
+  }
+
   void end(End end, long startNanos) {
     CallTracer.Span started = span;
     if (started != null) {

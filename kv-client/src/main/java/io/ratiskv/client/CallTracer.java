@@ -3,8 +3,8 @@ package io.ratiskv.client;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts a span of a trace for each call that a {@link CallListener} would see. It is told neither
- * keys nor values.
+ * Starts a span of a trace for each call that a {@link CallListener} would see, except a whole
+ * {@link KvClient#read}. It is told neither keys nor values.
  *
  * <p>Its methods run concurrently. They must return quickly and must not call the client.
  * Exceptions that they throw are logged and don't affect the call.

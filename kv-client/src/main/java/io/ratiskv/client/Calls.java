@@ -114,7 +114,11 @@ final class Calls {
     CallReport.conflict(shared.listener());
   }
 
-  CallReport startReport(Kind kind) {
+  void reportRead(End end, long startNanos) {
+    CallReport.read(shared.listener(), end, startNanos);
+  }
+
+  private CallReport startReport(Kind kind) {
     return new CallReport(kind, shared.listener(), shared.tracer());
   }
 

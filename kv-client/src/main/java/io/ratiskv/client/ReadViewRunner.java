@@ -20,14 +20,13 @@ final class ReadViewRunner {
   <R extends @Nullable Object> R read(
       Calls calls, Function<? super ReadView, ? extends R> function) {
     long startNanos = System.nanoTime();
-    CallReport report = calls.startReport(CallListener.Kind.GET_ALL);
     CallListener.End end = CallListener.End.NOT_APPLIED;
     try {
       R result = run(calls, function);
       end = CallListener.End.DONE;
       return result;
     } finally {
-      report.end(end, startNanos);
+      calls.reportRead(end, startNanos);
     }
   }
 

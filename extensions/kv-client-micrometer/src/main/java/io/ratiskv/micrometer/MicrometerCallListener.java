@@ -13,15 +13,18 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Measures the calls of a client with timers named {@value #NAME}, tagged with the call's {@code
- * kind} and {@code end}. The counter {@code ratiskv.client.conflicts} counts {@linkplain
- * #conflicted conflicts}. Pass it to {@link io.ratiskv.client.KvClientBuilder#callListener}.
- * Thread-safe; several clients can share one instance.
+ * kind} and {@code end}. Whole calls of {@link io.ratiskv.client.KvClient#read} have the timers
+ * {@code ratiskv.client.reads}, tagged with {@code end}. The counter {@code
+ * ratiskv.client.conflicts} counts {@linkplain #conflicted conflicts}. Pass it to {@link
+ * io.ratiskv.client.KvClientBuilder#callListener}. Thread-safe; several clients can share one
+ * instance.
  */
 public final class MicrometerCallListener implements CallListener {
   /** The name of the timers. */
   public static final String NAME = "ratiskv.client.calls";
 
   private final Map<Kind, Map<End, Timer>> timers = new EnumMap<>(Kind.class);
+  private final Map<End, Timer> reads = new EnumMap<>(End.class);
   private final Counter conflicts;
 
   /**
@@ -50,11 +53,25 @@ public final class MicrometerCallListener implements CallListener {
       }
       timers.put(kind, ends);
     }
+    for (End end : End.values()) {
+      reads.put(
+          end,
+          Timer.builder("ratiskv.client.reads")
+              .description("Functions on a read view, by result")
+              .tags(tags)
+              .tag("end", end.name().toLowerCase(Locale.ROOT))
+              .register(registry));
+    }
   }
 
   @Override
   public void conflicted() {
     conflicts.increment();
+  }
+
+  @Override
+  public void readEnded(End end, long nanos) {
+    requireNonNull(reads.get(end)).record(nanos, TimeUnit.NANOSECONDS);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.ratiskv.micrometer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -9,6 +10,8 @@ import io.ratiskv.client.CallListener.Kind;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -42,6 +45,24 @@ class MicrometerCallListenerTest {
       // Expected: no server listens on that port.
     }
     assertThat(timer("put", "not_applied").count()).isEqualTo(1);
+  }
+
+  @Test
+  void aReadHasItsOwnTimerAndNoSpan() {
+    List<Kind> spans = new ArrayList<>();
+    try (KvClient kv =
+        KvClient.builder()
+            .endpoints("127.0.0.1:1")
+            .timeout(Duration.ofMillis(50))
+            .callListener(listener)
+            .callTracer(kind -> end -> spans.add(kind))
+            .build()) {
+      assertThatThrownBy(() -> kv.read(view -> view.get("k"))).isInstanceOf(KvException.class);
+    }
+    assertThat(registry.get("ratiskv.client.reads").tag("end", "not_applied").timer().count())
+        .isOne();
+    assertThat(timer("get_all", "not_applied").count()).isZero();
+    assertThat(spans).isEmpty();
   }
 
   @Test
