@@ -235,7 +235,7 @@ public record DatabaseDirectory(Path group, LongSteps steps) {
           throw new IOException(
               ("the database has %s bytes of data, but the memory engine accepts at most half of"
                       + " the heap, %s bytes. Nothing was changed. Keep the rocksdb engine, or"
-                      + " raise -Xmx in KV_SERVER_JAVA_OPTS")
+                      + " raise -Xmx in KV_JAVA_OPTS")
                   .formatted(dataBytes, heapBytes / 2));
         }
         export(opened.state(), snapshots);

@@ -105,7 +105,7 @@ public record SnapshotFile(Path file, long term, long index) {
       throw new IOException(
           String.format(
               "the snapshot has %s bytes of data, but the heap has only %s bytes. Raise -Xmx in"
-                  + " KV_SERVER_JAVA_OPTS",
+                  + " KV_JAVA_OPTS",
               data, heapBytes));
     }
   }

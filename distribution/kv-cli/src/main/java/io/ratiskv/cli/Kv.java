@@ -95,7 +95,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       "  KV_ENDPOINTS   the servers; every setting has such a variable",
       "  KV_DEBUG=1     show stack traces",
       "  KV_JAVA_OPTS   additional JVM flags, such as -Xmx4g",
-      "  KV_SERVER_JAVA_OPTS  the same for servers only; takes precedence"
+      "  KV_SERVER_JAVA_OPTS  flags for servers only; KV_JAVA_OPTS overrides them"
     })
 public final class Kv implements IExecutionExceptionHandler, IParameterExceptionHandler {
   /** Commands that list or run other commands, and so need all of them registered. */

@@ -48,18 +48,22 @@ class StandardOutputIT {
   }
 
   @Test
-  void theFlagsForServersReachNoOtherCommandAndTakePrecedence() throws Exception {
+  void theFlagsForServersReachNoOtherCommandAndYieldToAnOverride() throws Exception {
     String script =
         """
-        export KV_JAVA_OPTS="$quick -Xmx64m -XX:+PrintCommandLineFlags" KV_SERVER_JAVA_OPTS=-Xmx128m
-        for command in 'server --help' config; do
-          bin/kv $command > out 2>&1
-          grep -o 'MaxHeapSize=[0-9]*' out
-        done
+        export KV_SERVER_JAVA_OPTS='-Xms96m -Xmx96m'
+        heap() {
+          KV_JAVA_OPTS="$quick -XX:+PrintCommandLineFlags $1" bin/kv $2 --help > out 2>&1
+          echo $(($(grep -o 'MaxHeapSize=[0-9]*' out | cut -d= -f2) >> 20))
+        }
+        heap '' server
+        heap -Xmx64m server
+        heap -Xmx128m server
+        [ "$(heap '' config)" = 96 ] || echo default
         """;
 
     assertThat(Bash.run(directory, INSTALL + script, Packages.TREE))
-        .isEqualTo("MaxHeapSize=134217728\nMaxHeapSize=67108864\n");
+        .isEqualTo("96\n64\n128\ndefault\n");
   }
 
   @Test

@@ -78,6 +78,6 @@ class SmallHeapTest {
         .isInstanceOf(IOException.class)
         .hasMessage(
             "the snapshot has 1101 bytes of data, but the heap has only 1100 bytes. Raise"
-                + " -Xmx in KV_SERVER_JAVA_OPTS");
+                + " -Xmx in KV_JAVA_OPTS");
   }
 }

@@ -44,7 +44,7 @@ final class ProcessHalter implements Fatal {
       shell.note(
           "the maximum heap size is "
               + (Runtime.getRuntime().maxMemory() >> 20)
-              + " MiB: increase it with -Xmx in KV_SERVER_JAVA_OPTS");
+              + " MiB: increase it with -Xmx in KV_JAVA_OPTS");
     }
     if (shell.isDebug()) {
       cause.printStackTrace(shell.err());
