@@ -241,7 +241,13 @@ public final class Mirror implements AutoCloseable {
   public void onChange(Runnable action, Executor executor) {
     requireNonNull(action, "action");
     requireNonNull(executor, "executor");
-    register(signals, () -> executor.execute(action));
+    Runnable signal = () -> executor.execute(action);
+    if (signals.isEmpty()) {
+      register(signals, signal);
+    } else {
+      // An update may hold the lock while an earlier signal waits for this thread.
+      signals.add(signal);
+    }
   }
 
   private void register(List<Runnable> list, Runnable action) {

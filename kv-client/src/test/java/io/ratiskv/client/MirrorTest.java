@@ -68,6 +68,35 @@ class MirrorTest {
   }
 
   @Test
+  void anActionCanBeAddedWhileTheExecutorOfAnEarlierOneBlocks() {
+    CompletableFuture<Mirror> opening = inBackground(() -> client.mirror(RANGE));
+    ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
+    server.reply(state(5, "a1"));
+    Mirror mirror = Harness.result(opening);
+    CompletableFuture<Void> blocked = new CompletableFuture<>();
+    CompletableFuture<Void> released = new CompletableFuture<>();
+    mirror.onChange(
+        () -> {
+          blocked.complete(null);
+          released.join();
+        },
+        Runnable::run);
+    new Thread(() -> server.reply(changes(6, "a2"))).start();
+    try {
+      Harness.result(blocked);
+
+      Harness.result(
+          inBackground(
+              () -> {
+                mirror.onChange(() -> {}, Runnable::run);
+                return mirror;
+              }));
+    } finally {
+      released.complete(null);
+    }
+  }
+
+  @Test
   void aRejectedMirrorLogsAnErrorBecauseItsActionsNoLongerRun() {
     Logger logger = (Logger) LoggerFactory.getLogger(Watch.class);
     ListAppender<ILoggingEvent> log = new ListAppender<>();
