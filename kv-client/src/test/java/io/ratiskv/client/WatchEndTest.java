@@ -94,6 +94,43 @@ class WatchEndTest {
     }
   }
 
+  @Slow
+  @Test
+  void aStateThatFitsArrivesAlthoughTheCollectorClearsSoftReferences() throws Exception {
+    assertThat(
+            SmallProgram.run(
+                StateBetweenCollections.class,
+                "-Xmx64m",
+                "-XX:+UseSerialGC",
+                "-XX:SoftRefLRUPolicyMSPerMB=0"))
+        .contains("the mirror has a1 and a2");
+  }
+
+  /** Sends a mirror a state of a sixteenth of the heap, and collects garbage before its end. */
+  static final class StateBetweenCollections {
+    private StateBetweenCollections() {}
+
+    public static void main(String[] arguments) {
+      ScriptedTransport transport = new ScriptedTransport();
+      try (KvClient client = Harness.scripted(transport).build()) {
+        CompletableFuture<Mirror> opening =
+            CompletableFuture.supplyAsync(() -> client.mirror(RANGE));
+        ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
+        WatchReply.Builder part = state(0, "a1").toBuilder();
+        part.getStateBuilder(0).setValue(ByteString.copyFrom(new byte[4 << 20]));
+        server.reply(part.build());
+        for (int i = 0; i < 3; i++) {
+          System.gc();
+        }
+        server.reply(state(5, "a2"));
+        List<Entry> entries = Harness.result(opening).entries();
+        System.out.printf(
+            "the mirror has %s and %s%n",
+            entries.get(0).keyAsString(), entries.get(1).keyAsString());
+      }
+    }
+  }
+
   private static final class End implements WatchListener {
     final CompletableFuture<KvException> why = new CompletableFuture<>();
 

@@ -5,22 +5,30 @@ import java.lang.ref.SoftReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges the replies of one version of a watch. A large state is only softly reachable until it is
- * complete. If it exceeds the heap, the JVM therefore discards it, instead of throwing an {@link
- * OutOfMemoryError} in whichever thread allocates next. Not thread-safe.
+ * Merges the replies of one version of a watch. An incomplete state that keeps growing in a nearly
+ * full heap is only softly reachable. If it exceeds the heap, the JVM therefore discards it,
+ * instead of throwing an {@link OutOfMemoryError} in whichever thread allocates next. While the
+ * heap has room it is held strongly, because ZGC also clears soft references when it merely falls
+ * behind. Not thread-safe.
  */
 final class PartialReply {
-  /** Less than this is never discarded. Small entries take several times their size in the heap. */
+  /**
+   * How much may arrive after the heap last had room, before the replies may be discarded. Small
+   * entries take several times their size in the heap.
+   */
   private static final long SMALL_BYTES = Runtime.getRuntime().maxMemory() / 32;
 
   private SoftReference<WatchReply.Builder> merged = new SoftReference<>(null);
 
-  /** Keeps the merged replies reachable while they are small. */
+  /** Keeps the merged replies reachable until they may be discarded. */
   @SuppressWarnings("UnusedVariable")
   private WatchReply.@Nullable Builder pinned;
 
   private boolean isState;
   private long bytes;
+
+  /** The value of {@link #bytes} when a quarter of the heap was last free. */
+  private long bytesWithRoom;
 
   /** Returns the serialized size of the replies that wait for the rest of their version. */
   long bytes() {
@@ -52,7 +60,10 @@ final class PartialReply {
     }
     bytes += reply.getSerializedSize();
     isState = all.mergeFrom(reply).getIsState();
-    pinned = bytes < SMALL_BYTES ? all : null;
+    if (heapHasRoom()) {
+      bytesWithRoom = bytes;
+    }
+    pinned = bytes - bytesWithRoom < SMALL_BYTES ? all : null;
     if (!isLast) {
       return null;
     }
@@ -61,10 +72,16 @@ final class PartialReply {
     return whole;
   }
 
+  private static boolean heapHasRoom() {
+    Runtime heap = Runtime.getRuntime();
+    return heap.totalMemory() - heap.freeMemory() < heap.maxMemory() / 4 * 3;
+  }
+
   void clear() {
     merged.clear();
     pinned = null;
     isState = false;
     bytes = 0;
+    bytesWithRoom = 0;
   }
 }
