@@ -6,9 +6,12 @@ import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,6 +35,43 @@ class HostAddressesTest {
 
     assertThat(SmallProgram.run(DeadFirstAddress.class, "-Djdk.net.hosts.file=" + hosts))
         .contains("the client has read v", "the admin has reached n0");
+  }
+
+  @Test
+  void anAttemptStartsAfterTheAddressThatWasSilentAndNotAfterOneThatRefused(@TempDir Path directory)
+      throws IOException {
+    Path hosts =
+        Files.writeString(
+            directory.resolve("hosts"),
+            "127.0.0.1 localhost\n127.0.0.3 kv.test\n127.0.0.2 kv.test\n127.0.0.1 kv.test\n");
+
+    assertThat(SmallProgram.run(SilentSecondAddress.class, "-Djdk.net.hosts.file=" + hosts))
+        .containsPattern("the silent address was tried [01] times");
+  }
+
+  static final class SilentSecondAddress {
+    private SilentSecondAddress() {}
+
+    public static void main(String[] arguments) throws IOException {
+      try (FakeCluster cluster = new FakeCluster(1);
+          ServerSocketChannel silent = ServerSocketChannel.open()) {
+        int port = Endpoint.parse(cluster.endpoint(0)).port();
+        silent.bind(new InetSocketAddress("127.0.0.2", port)).configureBlocking(false);
+        try (KvClient kv =
+            KvClient.builder()
+                .endpoints("kv.test:" + port)
+                .timeout(Duration.ofMinutes(1))
+                .build()) {
+          kv.put("k", "v");
+        }
+        int tries = 0;
+        for (SocketChannel each = silent.accept(); each != null; each = silent.accept()) {
+          each.close();
+          tries++;
+        }
+        System.out.println("the silent address was tried " + tries + " times");
+      }
+    }
   }
 
   static final class DeadFirstAddress {

@@ -187,7 +187,7 @@ public final class GrpcTransport implements Transport {
     if (firstAddresses.size() >= MAX_NAMES) {
       firstAddresses.clear();
     }
-    firstAddresses.put(link.address, link.firstAddress + 1);
+    firstAddresses.put(link.address, link.nextAddress());
   }
 
   /** Turns a lasting connection into a side connection. */

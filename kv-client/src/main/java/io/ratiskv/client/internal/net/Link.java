@@ -6,6 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.thirdparty.io.grpc.ConnectivityState;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
@@ -40,7 +41,7 @@ final class Link {
   final Endpoint address;
 
   /** Which of the host name's addresses is tried first. */
-  final int firstAddress;
+  private final int firstAddress;
 
   final EventLoop loop;
   final Channels channels;
@@ -65,6 +66,9 @@ final class Link {
 
   /** The channel's latest socket; null until the server's name is resolved. */
   private volatile @Nullable Channel socket;
+
+  /** How many sockets the channel has created: one for each address that it has tried. */
+  private final AtomicInteger sockets = new AtomicInteger();
 
   private volatile long polledNanos = System.nanoTime();
   private long bulkBytes;
@@ -94,12 +98,23 @@ final class Link {
         open.shutdown();
       }
       tlsContext = channels.prepare();
-      open = channels.open(address, loop, this::rotate, created -> socket = created);
+      sockets.set(0);
+      open = channels.open(address, loop, this::rotate, this::onSocket);
       channel = open;
       received = 0;
       relayCheck = null;
     }
     return open;
+  }
+
+  private void onSocket(Channel created) {
+    socket = created;
+    sockets.incrementAndGet();
+  }
+
+  /** Returns the index of the address after the one that was tried last. Thread-safe. */
+  int nextAddress() {
+    return firstAddress + sockets.get();
   }
 
   private List<InetSocketAddress> rotate(List<InetSocketAddress> addresses) {
