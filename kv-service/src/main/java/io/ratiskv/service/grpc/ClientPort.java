@@ -1,5 +1,6 @@
 package io.ratiskv.service.grpc;
 
+import io.ratiskv.protocol.Headers;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.ratis.GrpcConnections;
 import io.ratiskv.service.security.ClientLimits;
@@ -9,10 +10,13 @@ import io.ratiskv.statemachine.FileDescriptors;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.thirdparty.com.google.common.base.Throwables;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.Server;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerTransportFilter;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +39,7 @@ public final class ClientPort {
     ClientLimits limits = security == null ? ClientLimits.DEFAULT : security.config().limits();
     CancelledStreams.silence();
     UploadProgress uploads = new UploadProgress();
+    Connections connections = new Connections(limits.connections());
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
             .maxInboundMessageSize(Limits.MAX_MESSAGE_BYTES)
@@ -49,10 +54,11 @@ public final class ClientPort {
             .permitKeepAliveWithoutCalls(true)
             .keepAliveTime(30, TimeUnit.SECONDS)
             .keepAliveTimeout(10, TimeUnit.SECONDS)
-            .addTransportFilter(new Connections(limits.connections()))
+            .addTransportFilter(connections)
             .addStreamTracerFactory(new StreamReset())
             .addStreamTracerFactory(uploads)
             .intercept(uploads)
+            .intercept(connections)
             .intercept(new Authentication(security));
     GrpcConnections.limit(builder, FileDescriptors.PROCESS.quota("the client port"));
     Credentials credentials = security == null ? null : security.clients();
@@ -76,16 +82,28 @@ public final class ClientPort {
   /**
    * Limits the number of client connections, counting each once its handshake completes. A
    * connection over the limit is closed immediately; its client retries or tries another server.
+   *
+   * <p>A relayed client needs a second connection for its watches and scans. So as many connections
+   * again are exempt from the limit, from their first relayed call on.
    */
-  static final class Connections extends ServerTransportFilter {
+  static final class Connections extends ServerTransportFilter implements ServerInterceptor {
     /**
      * Marks counted connections, because gRPC also reports the termination of connections whose
      * handshake never completed.
      */
-    private static final Attributes.Key<Boolean> COUNTED = Attributes.Key.create("kv-counted");
+    private static final Attributes.Key<Slot> SLOT = Attributes.Key.create("kv-counted");
+
+    private static final class Slot {
+      boolean isExempt;
+      boolean isReleased;
+    }
 
     private final int limit;
-    private final AtomicInteger open = new AtomicInteger();
+
+    /** Guarded by this object, as are the next field and the slots. */
+    private int counted;
+
+    private int exempt;
 
     Connections(int limit) {
       this.limit = limit;
@@ -93,23 +111,47 @@ public final class ClientPort {
 
     /** Throws if the limit is reached; gRPC then closes the connection and logs the message. */
     @Override
-    public Attributes transportReady(Attributes transport) {
-      if (open.incrementAndGet() > limit) {
-        open.decrementAndGet();
+    public synchronized Attributes transportReady(Attributes transport) {
+      if (counted >= limit) {
         throw new RuntimeException(
             "this server has " + limit + " connections, the limit set by max-connections",
             null,
             false,
             false) {};
       }
-      return transport.toBuilder().set(COUNTED, true).build();
+      counted++;
+      return transport.toBuilder().set(SLOT, new Slot()).build();
+    }
+
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      if (headers.containsKey(Headers.RELAY) || headers.containsKey(Headers.CALLER)) {
+        exemptIfPossible(call.getAttributes().get(SLOT));
+      }
+      return next.startCall(call, headers);
+    }
+
+    private synchronized void exemptIfPossible(@Nullable Slot slot) {
+      if (slot != null && !slot.isExempt && !slot.isReleased && exempt < limit) {
+        slot.isExempt = true;
+        exempt++;
+        counted--;
+      }
     }
 
     /** Releases a connection's slot. A connection that was never ready has none. */
     @Override
-    public void transportTerminated(@Nullable Attributes transport) {
-      if (transport != null && transport.get(COUNTED) != null) {
-        open.decrementAndGet();
+    public synchronized void transportTerminated(@Nullable Attributes transport) {
+      Slot slot = transport == null ? null : transport.get(SLOT);
+      if (slot == null) {
+        return;
+      }
+      slot.isReleased = true;
+      if (slot.isExempt) {
+        exempt--;
+      } else {
+        counted--;
       }
     }
   }

@@ -3,7 +3,8 @@ package io.ratiskv.service.security;
 /**
  * The limits that one server imposes on its clients.
  *
- * @param connections the maximum number of connections; more are rejected at their first call
+ * @param connections the maximum number of connections; more are closed. As many again are allowed
+ *     for relayed calls
  * @param streams the maximum number of streams per principal; each client, scan and watch is one.
  *     Anonymous clients have no limit
  * @param requestsPerSecond the rate limit per principal; 0: no limit. A write batch counts as one

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.protocol.Headers;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.GetStatusRequest;
 import io.ratiskv.ratis.GrpcConnections;
@@ -17,11 +18,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.grpc.stub.MetadataUtils;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the connection limit counts only open connections, and closes excess ones. */
@@ -62,6 +65,41 @@ class ConnectionsTest {
         assertThat(channels).map(ConnectionsTest::isRefused).containsExactly(false, false, true);
         channels.get(0).shutdownNow();
         await().until(() -> !isRefused(channels.get(2)));
+      } finally {
+        channels.forEach(ManagedChannel::shutdownNow);
+        server.shutdownNow().awaitTermination();
+      }
+    }
+  }
+
+  @Test
+  void asManyRelayedClientsAsTheLimitAllowsCanEachHaveTwoConnections() throws Exception {
+    InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    SecurityConfig two = new SecurityConfig(null, null, null, false, new ClientLimits(2, 1, 0));
+    List<ManagedChannel> channels = new ArrayList<>();
+    try (Security security = Security.open(two)) {
+      Server server =
+          ClientPort.open(anyPort, security)
+              .addService(new AdminGrpc.AdminImplBase() {})
+              .build()
+              .start();
+      try {
+        for (int i = 0; i < 5; i++) {
+          Metadata relayed = new Metadata();
+          relayed.put(i % 2 == 0 ? Headers.RELAY : Headers.CALLER, "1");
+          channels.add(
+              NettyChannelBuilder.forAddress("127.0.0.1", server.getPort())
+                  .usePlaintext()
+                  .intercept(MetadataUtils.newAttachHeadersInterceptor(relayed))
+                  .build());
+        }
+        assertThat(channels)
+            .map(ConnectionsTest::isRefused)
+            .containsExactly(false, false, false, false, true);
+
+        // The next call on another connection takes over the exemption.
+        channels.get(0).shutdownNow();
+        await().until(() -> !isRefused(channels.get(2)) && !isRefused(channels.get(4)));
       } finally {
         channels.forEach(ManagedChannel::shutdownNow);
         server.shutdownNow().awaitTermination();
