@@ -23,7 +23,7 @@ public class AuditLog {
     try (KvClient kv = KvClient.builder().endpoints(endpoints).build()) {
       change(kv, "anna opens the account", tx -> open(tx, "accounts/7"));
       change(kv, "ben pays 30", tx -> pay(tx, "accounts/7", 30));
-      change(kv, "carla pays 90", tx -> pay(tx, "accounts/7", 90));
+      change(kv, "carla closes the account", tx -> closeIfEmpty(tx, "accounts/7"));
 
       // List the newest records first, without their times.
       Scan latest = Scan.of(KeyRange.prefix("audit/")).descending().limit(2);
@@ -39,10 +39,15 @@ public class AuditLog {
   }
 
   private static boolean pay(Tx tx, String account, long amount) {
-    if (Long.parseLong(tx.get(account).valueAsString()) < amount) {
+    tx.increment(account, -amount);
+    return true;
+  }
+
+  private static boolean closeIfEmpty(Tx tx, String account) {
+    if (!tx.get(account).valueAsString().equals("0")) {
       return false;
     }
-    tx.increment(account, -amount);
+    tx.delete(account);
     return true;
   }
 

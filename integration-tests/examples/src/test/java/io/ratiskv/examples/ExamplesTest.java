@@ -77,7 +77,8 @@ class ExamplesTest {
   @Test
   void theAuditLogRecordsOnlyWhatWasDone() throws Exception {
     assertThat(run("AuditLog"))
-        .containsExactly("not done: carla pays 90", "ben pays 30", "anna opens the account");
+        .containsExactly(
+            "not done: carla closes the account", "ben pays 30", "anna opens the account");
   }
 
   @Slow
