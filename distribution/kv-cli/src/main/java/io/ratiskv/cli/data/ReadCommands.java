@@ -181,7 +181,7 @@ public final class ReadCommands {
       header = "Lists keys and their values.",
       description =
           "Prints one line per key, in key order: key, tab, value. The result is a consistent"
-              + " snapshot, whatever its size. With --json, expiresAfterMillis is the remaining TTL.",
+              + " state, whatever its size. With --json, expiresAfterMillis is the remaining TTL.",
       footer = {
         "",
         "Examples:",

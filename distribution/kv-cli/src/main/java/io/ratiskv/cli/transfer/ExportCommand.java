@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
     name = "export",
     header = "Writes keys, values and TTLs to standard output as JSON Lines.",
     description = {
-      "The export is a consistent snapshot. Each line has key and value (keyBase64 or valueBase64"
+      "The export is a consistent state. Each line has key and value (keyBase64 or valueBase64"
           + " if not UTF-8), and expiresAfterMillis if the key expires.",
       "'kv import' reads the format. If the exit code is not 0, the output is incomplete."
     },
