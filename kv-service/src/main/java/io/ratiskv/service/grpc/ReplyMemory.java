@@ -44,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * are cancelled one by one.
  *
  * <p>A relayed reply counts from its first byte ({@link RelayMemory}). The windows of relayed calls
- * are usually empty, so they do not count, and have a separate budget of a quarter of the limit.
+ * are usually empty, so they have a separate budget of a quarter of the limit.
  *
  * <p>Thread-safe.
  */
@@ -232,15 +232,25 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
     thread.shutdownNow();
   }
 
+  /** How the window of a relayed call is reserved: not at all, in the budget, or as used memory. */
+  private enum Window {
+    NONE,
+    BUDGETED,
+    COUNTED
+  }
+
   /** The account of a relayed call. Its fields are guarded by the enclosing object. */
   private final class Relayed implements RelayMemory {
     /** A received byte keeps a whole buffer alive, which holds bytes of other replies too. */
     private static final int WEIGHT = 2;
 
+    /** The unsent replies from which a watch is expected to fill its window too. */
+    private static final int BACKLOG_BYTES = WINDOW_BYTES / 4;
+
     private final Call<?, ?> call;
     private long arrivedBytes;
     private boolean isAdmitted;
-    private boolean hasWindow;
+    private Window window = Window.NONE;
     private boolean isClosed;
 
     Relayed(Call<?, ?> call) {
@@ -282,26 +292,34 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
     }
 
     /**
-     * A scan may always pause, because it would soon fill the memory, and the leader allows few.
+     * Scans and client streams may always pause, because they would soon fill the memory, and a
+     * connection has few. Credit limits what a paced watch reads. Any other watch that keeps
+     * falling behind pauses with a window that counts as full.
      */
     @Override
     public boolean tryPause() {
       synchronized (ReplyMemory.this) {
-        if (!hasWindow
-            && !isClosed
-            && (windowBytes + WINDOW_BYTES <= maxBytes / 4 || call.is(KvGrpc.getScanMethod()))) {
-          hasWindow = true;
-          windowBytes += WINDOW_BYTES;
+        if (window == Window.NONE && !isClosed) {
+          if (!isWatch() || windowBytes + WINDOW_BYTES <= maxBytes / 4) {
+            window = Window.BUDGETED;
+            windowBytes += WINDOW_BYTES;
+          } else if (call.is(KvGrpc.getWatchMethod())
+              && call.heldBytes.get() >= BACKLOG_BYTES
+              && usedBytes.get() + WINDOW_BYTES < maxBytes / 4 * 3) {
+            window = Window.COUNTED;
+            usedBytes.addAndGet(WINDOW_BYTES);
+          }
         }
-        return hasWindow || isClosed;
+        return window != Window.NONE || isClosed;
       }
     }
 
     @Override
     public void resume() {
       synchronized (ReplyMemory.this) {
-        windowBytes -= hasWindow ? WINDOW_BYTES : 0;
-        hasWindow = false;
+        windowBytes -= window == Window.BUDGETED ? WINDOW_BYTES : 0;
+        usedBytes.addAndGet(window == Window.COUNTED ? -WINDOW_BYTES : 0);
+        window = Window.NONE;
       }
     }
 

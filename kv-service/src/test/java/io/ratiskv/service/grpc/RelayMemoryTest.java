@@ -6,10 +6,12 @@ import static org.awaitility.Awaitility.await;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.protocol.Headers;
 import io.ratiskv.protocol.v1.Change;
+import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.KvGrpc;
 import io.ratiskv.protocol.v1.Leader;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
+import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
 import io.ratiskv.ratis.PeerGate;
@@ -30,6 +32,9 @@ import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.Server;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptors;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
@@ -46,6 +51,7 @@ class RelayMemoryTest {
 
   private final Deque<Runnable> cleanup = new ArrayDeque<>();
   private final AtomicInteger cancelled = new AtomicInteger();
+  private final CompletableFuture<RelayMemory> firstAccount = new CompletableFuture<>();
   private ReplyMemory memory;
   private ManagedChannel channel;
 
@@ -74,12 +80,36 @@ class RelayMemoryTest {
   @Test
   void onlyAsManyUnreadWatchesRemainAsTheirWindowsFit() throws IOException {
     start(8L * RelayMemory.WINDOW_BYTES, 10_000, Integer.MAX_VALUE);
-    for (int i = 0; i < 10; i++) {
+    // Two windows fit into their budget, and fewer than six into the memory.
+    for (int i = 0; i < 15; i++) {
       var unused = watch(0);
     }
     await().atMost(TIMEOUT).until(() -> cancelled.get() >= 8);
     channel.shutdownNow();
-    await().atMost(TIMEOUT).until(() -> cancelled.get() == 10 && memory.usedBytes() == 0);
+    await().atMost(TIMEOUT).until(() -> cancelled.get() == 15 && memory.usedBytes() == 0);
+  }
+
+  @Test
+  void aClientStreamPausesAlthoughNoWindowIsLeft() throws IOException {
+    start(1 << 20, 1, 0);
+    var call = channel.newCall(KvGrpc.getConnectMethod(), CallOptions.DEFAULT);
+    Metadata headers = new Metadata();
+    headers.put(Headers.RELAY, "1");
+    call.start(new ClientCall.Listener<>() {}, headers);
+    assertThat(account().tryPause()).isTrue();
+  }
+
+  @Test
+  void anUnpacedWatchThatFallsBehindPausesWithACountedWindow() throws IOException {
+    // Three quarters of this memory hold two windows, but a quarter holds none.
+    start(4L * RelayMemory.WINDOW_BYTES - 4, 10_000, Integer.MAX_VALUE);
+    var unused = watch(0);
+    RelayMemory account = account();
+    await().atMost(TIMEOUT).until(() -> account.tryPause() || cancelled.get() > 0);
+    assertThat(cancelled).hasValue(0);
+    assertThat(memory.usedBytes()).isGreaterThan(RelayMemory.WINDOW_BYTES);
+    channel.shutdownNow();
+    await().atMost(TIMEOUT).until(() -> memory.usedBytes() == 0);
   }
 
   @Test
@@ -137,7 +167,7 @@ class RelayMemoryTest {
         port()
             .addTransportFilter(relay)
             .intercept(memory)
-            .addService(ServerInterceptors.intercept(new Service(0, 0), relay))
+            .addService(ServerInterceptors.intercept(new Service(0, 0), relay, new Accounts()))
             .build()
             .start();
     cleanup.push(server::shutdownNow);
@@ -147,6 +177,21 @@ class RelayMemoryTest {
             .flowControlWindow(16 << 10)
             .build();
     cleanup.push(channel::shutdownNow);
+  }
+
+  /** Waits for the first relayed call, and returns its account. */
+  private RelayMemory account() {
+    assertThat(firstAccount).succeedsWithin(TIMEOUT);
+    return firstAccount.join();
+  }
+
+  private final class Accounts implements ServerInterceptor {
+    @Override
+    public <Q, A> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+      firstAccount.complete(RelayMemory.CURRENT.get());
+      return next.startCall(call, headers);
+    }
   }
 
   private static NettyServerBuilder port() {
@@ -186,6 +231,20 @@ class RelayMemoryTest {
               .addChanges(Change.newBuilder().setValue(ByteString.copyFrom(new byte[replyBytes])))
               .build();
       this.replies = replies;
+    }
+
+    @Override
+    public StreamObserver<ClientMessage> connect(StreamObserver<ServerMessage> out) {
+      return new StreamObserver<>() {
+        @Override
+        public void onNext(ClientMessage message) {}
+
+        @Override
+        public void onError(Throwable failure) {}
+
+        @Override
+        public void onCompleted() {}
+      };
     }
 
     @Override
