@@ -178,8 +178,36 @@ class RatisToolsIT {
     assertThat(shell(false, host, "snapshot create -peerId " + dead.id()))
         .contains("'kv snapshot'");
     assertThat(shell(false, host, "election transfer -address " + dead.raft()))
-        .contains("'kv member transfer'");
+        .contains("'kv member transfer'", "TransferLeadershipException");
     elect(byRole(List.of(host, other)).get(0), "election stepDown");
+  }
+
+  @Test
+  void membersWithTheSamePortOnTheirOwnLoopbackAddressesAreAdvertisedThere() throws IOException {
+    int admin = FreePorts.next();
+    List<Member> members =
+        List.of(
+            new Member("n1", endpoint(), endpoint()),
+            new Member("n2", endpoint(), new Member.Endpoint("127.0.0.2", FreePorts.next())));
+    servers.startTogether(
+        members.stream()
+            .map(
+                each ->
+                    ServerConfig.builder("tools", each.id(), members, folder.resolve(each.id()))
+                        .ratisAdmin(new Member.Endpoint(each.raft().host(), admin))
+                        .build())
+            .toList());
+    RaftPeer first = RaftPeer.newBuilder().setId("n1").setAddress("127.0.0.1:" + admin).build();
+    try (RaftClient client =
+        RaftClient.newBuilder()
+            .setProperties(new RaftProperties())
+            .setRaftGroup(RaftGroup.valueOf(RaftGroupId.randomId(), first))
+            .build()) {
+      var groups = client.getGroupManagementApi(first.getId());
+      assertThat(groups.info(groups.list().getGroupIds().get(0)).getGroup().getPeers())
+          .extracting(RaftPeer::getAdminAddress)
+          .containsExactlyInAnyOrder("127.0.0.1:" + admin, "127.0.0.2:" + admin);
+    }
   }
 
   @Test

@@ -2,13 +2,17 @@ package io.ratiskv.ratis.server.transport;
 
 import io.ratiskv.ratis.PortTls;
 import io.ratiskv.ratis.RaftConfig;
+import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.util.Objects;
 import java.util.Set;
 import org.apache.ratis.proto.RaftProtos.GroupInfoReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.grpc.AdminProtocolServiceGrpc;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.thirdparty.com.google.common.net.InetAddresses;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -35,6 +39,9 @@ record AdminInterceptor(RaftConfig.Port port, RaftServer server, ServerServiceDe
       Set.of(
           AdminProtocolServiceGrpc.getGroupListMethod(),
           AdminProtocolServiceGrpc.getGroupInfoMethod());
+
+  /** A loopback address accepts or refuses a connection at once. */
+  private static final int LOOPBACK_CONNECT_MILLIS = 100;
 
   @Override
   public <Q, A> ServerCall.Listener<Q> interceptCall(
@@ -73,20 +80,35 @@ record AdminInterceptor(RaftConfig.Port port, RaftServer server, ServerServiceDe
 
   /**
    * Adds the admin addresses. A tool on a loopback port cannot reach the ports on other hosts, so
-   * it gets the address that it has used for every member. This server then acts for the others.
+   * it gets the address that it has used for their members. This server then acts for them.
    */
   private GroupInfoReplyProto complete(GroupInfoReplyProto info, ServerCall<?, ?> call) {
-    boolean isLoopback =
-        call.getAttributes().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR) instanceof InetSocketAddress local
-            && local.getAddress().isLoopbackAddress();
+    InetAddress bound = new InetSocketAddress(port.host(), 0).getAddress();
+    boolean isLoopback = bound != null && bound.isLoopbackAddress();
     String used = Objects.requireNonNullElse(call.getAuthority(), port.toString());
     GroupInfoReplyProto.Builder complete = info.toBuilder();
     for (RaftPeerProto.Builder peer : complete.getGroupBuilder().getPeersBuilderList()) {
       String address = peer.getAddress();
       boolean own = peer.getId().equals(server.getId().toByteString());
       String host = address.substring(0, address.lastIndexOf(':'));
-      peer.setAdminAddress(own || isLoopback ? used : host + ":" + port.number());
+      boolean isServedHere = own || (isLoopback && !isOnOtherLoopbackAddress(host));
+      peer.setAdminAddress(isServedHere ? used : host + ":" + port.number());
     }
     return complete.build();
+  }
+
+  /** Returns whether a member on this machine has the same port on its own loopback address. */
+  private boolean isOnOtherLoopbackAddress(String host) {
+    if (host.equals(port.host())
+        || !InetAddresses.isInetAddress(host)
+        || !InetAddresses.forString(host).isLoopbackAddress()) {
+      return false;
+    }
+    try (Socket socket = new Socket()) {
+      socket.connect(new InetSocketAddress(host, port.number()), LOOPBACK_CONNECT_MILLIS);
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
   }
 }

@@ -17,9 +17,11 @@ import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.SetConfigurationRequestProto;
 import org.apache.ratis.proto.RaftProtos.SnapshotManagementRequestProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineExceptionProto;
+import org.apache.ratis.proto.RaftProtos.ThrowableProto;
 import org.apache.ratis.proto.RaftProtos.TransferLeadershipRequestProto;
 import org.apache.ratis.proto.grpc.AdminProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.exceptions.TransferLeadershipException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.Deadline;
@@ -33,8 +35,9 @@ import org.jspecify.annotations.Nullable;
  * take snapshots. They may not change the membership or the group; {@code kv member} does that, and
  * never reuses an id.
  *
- * <p>Every failure is a reply with a state machine exception, which a tool reports at once. {@code
- * ratis sh} would retry a gRPC error for six minutes.
+ * <p>Every failure is a reply with an exception that a tool reports at once: Ratis's usual one for
+ * a transfer, otherwise a state machine exception. {@code ratis sh} would retry a gRPC error for
+ * six minutes.
  */
 final class ToolCalls extends AdminProtocolServiceGrpc.AdminProtocolServiceImplBase {
   /** Exceeds the time that the leader allows for a transfer. */
@@ -173,8 +176,13 @@ final class ToolCalls extends AdminProtocolServiceGrpc.AdminProtocolServiceImplB
                 (index, failure) -> {
                   if (failure == null) {
                     send(reply(header, true).setLogIndex(index), out);
+                    return;
+                  }
+                  String why = what + outcome(failure, millis) + ": use " + command;
+                  if (command.equals(TRANSFER)) {
+                    failTransfer(header, why, out);
                   } else {
-                    fail(header, what + outcome(failure, millis) + ": use " + command, out);
+                    fail(header, why, out);
                   }
                 });
   }
@@ -198,6 +206,15 @@ final class ToolCalls extends AdminProtocolServiceGrpc.AdminProtocolServiceImplB
             .setErrorMsg(why)
             .setStacktrace(ProtoUtils.writeObject2ByteString(new StackTraceElement[0]));
     send(reply(header, false).setStateMachineException(failure), out);
+  }
+
+  private static void failTransfer(
+      RaftRpcRequestProto header, String why, StreamObserver<RaftClientReplyProto> out) {
+    ThrowableProto.Builder failure =
+        ThrowableProto.newBuilder()
+            .setClassName(TransferLeadershipException.class.getName())
+            .setErrorMessage(why);
+    send(reply(header, false).setTransferLeadershipException(failure), out);
   }
 
   private static RaftClientReplyProto.Builder reply(RaftRpcRequestProto header, boolean isSuccess) {
