@@ -9,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,6 +82,9 @@ final class RangeHistory {
   /** Whether the range is suspended only for a watch that has yet to start. */
   boolean isExpected;
 
+  /** Whether a closed range was given up because this one {@link #covers} it. */
+  boolean isSubstitute;
+
   private final Usage usage;
 
   /** The item with index i is at i − {@link #offset}. Those before {@link #first} are null. */
@@ -104,6 +108,20 @@ final class RangeHistory {
   /** Returns whether the range has neither an open nor a suspended watch. */
   boolean isClosed() {
     return cursors.isEmpty() && !isSuspended;
+  }
+
+  /** Returns whether this history has every change of another one's range after a version. */
+  boolean covers(RangeHistory other, long version) {
+    KeyRange inner = other.key.range;
+    return since <= version
+        && key.withPrevious == other.key.withPrevious
+        && key.range.contains(inner.from())
+        && (key.range.end().length() == 0
+            || (inner.end().length() > 0 && inner.end().compareTo(key.range.end()) <= 0));
+  }
+
+  List<Change> changesAfter(long version) {
+    return LongStream.range(after(version), end()).mapToObj(i -> at(i).shared.change).toList();
   }
 
   long since() {

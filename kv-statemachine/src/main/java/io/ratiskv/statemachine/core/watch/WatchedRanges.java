@@ -68,6 +68,10 @@ public final class WatchedRanges {
   private static final Comparator<RangeHistory> LARGEST_FIRST =
       Comparator.comparingLong(RangeHistory::bytes).reversed();
 
+  private static final Comparator<RangeHistory> LOWEST_FIRST =
+      Comparator.comparing((RangeHistory range) -> range.key.range().from())
+          .thenComparingLong(RangeHistory::since);
+
   private final ChangeHistory history;
   private final ChangeInbox inbox;
   private final Map<RangeHistory.Key, RangeHistory> ranges = new HashMap<>();
@@ -241,9 +245,39 @@ public final class WatchedRanges {
           candidates.stream()
               .filter(RangeHistory::isClosed)
               .collect(partitioningBy(range -> range.key.range().contains(change.key())));
-      byContains.forEach(
-          (contains, some) -> keepOnly(contains ? MAX_CLOSED_PER_KEY : MAX_CLOSED_NEAR_KEY, some));
+      keepOnly(MAX_CLOSED_PER_KEY, dropCovered(byContains.getOrDefault(true, List.of())));
+      keepOnly(MAX_CLOSED_NEAR_KEY, byContains.getOrDefault(false, List.of()));
     }
+  }
+
+  /**
+   * Of too many overlapping closed ranges, gives up those that a wider one covers, and returns the
+   * rest. Their watches resume from the wider range, which lingers as long as they would have.
+   */
+  private List<RangeHistory> dropCovered(List<RangeHistory> closed) {
+    if (closed.size() <= MAX_CLOSED_PER_KEY) {
+      return closed;
+    }
+    List<RangeHistory> kept = new ArrayList<>();
+    for (RangeHistory range : closed.stream().sorted(LOWEST_FIRST).toList()) {
+      RangeHistory wider =
+          range.isPrefix
+              ? null
+              : kept.stream()
+                  .limit(MAX_CLOSED_PER_KEY)
+                  .filter(each -> each.covers(range, range.since()))
+                  .findFirst()
+                  .orElse(null);
+      if (wider == null) {
+        kept.add(range);
+      } else {
+        wider.isSubstitute = true;
+        long closedNanos = lingering.getOrDefault(range, dispatchedNanos);
+        lingering.merge(wider, closedNanos, (own, other) -> other - own > 0 ? other : own);
+        stopLingering(range);
+      }
+    }
+    return kept;
   }
 
   /**
@@ -273,6 +307,14 @@ public final class WatchedRanges {
     }
     if (cursor.wanted < range.since() && cursor.earlier != null) {
       range.extend(cursor.wanted, cursor.earlier, now);
+    }
+    if (cursor.wanted != NO_VERSION && cursor.wanted < range.since()) {
+      for (RangeHistory wider : index.candidates(cursor.key.range().from())) {
+        if (wider.isSubstitute && wider.covers(range, cursor.wanted)) {
+          range.extend(cursor.wanted, wider.changesAfter(cursor.wanted), now);
+          break;
+        }
+      }
     }
     cursor.earlier = null;
     cursor.isResumed = cursor.wanted >= range.since() && cursor.wanted <= cursor.startVersion;

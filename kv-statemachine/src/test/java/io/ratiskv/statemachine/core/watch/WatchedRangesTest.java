@@ -238,15 +238,33 @@ class WatchedRangesTest {
 
   @Test
   void ofManyOverlappingClosedRangesOnlyThePrefixesAndTheNewestKeepAChange() {
-    linger("log/", "log0", 0);
-    IntStream.range(100, 200).forEach(offset -> linger("log/" + offset, "log0", offset));
+    linger("log/2", "log/3", 0);
+    IntStream.range(100, 200).forEach(i -> linger("log/" + i, "log/" + (i + 200), i));
     long before = replica.state().version();
 
     writeAndEvict("log/200");
 
-    assertThat(drain(resume("log/", "log0", before))).isEqualTo(1);
-    assertThat(drain(resume("log/199", "log0", before))).isEqualTo(1);
-    assertThat(drain(resume("log/180", "log0", before))).isZero();
+    assertThat(drain(resume("log/2", "log/3", before))).isEqualTo(1);
+    assertThat(drain(resume("log/199", "log/399", before))).isEqualTo(1);
+    assertThat(drain(resume("log/180", "log/380", before))).isZero();
+  }
+
+  @Test
+  void manyClosedRangesResumeFromTheOneThatCoversThemForAsLongAsEachWouldLinger() {
+    long tooEarly = replica.state().version();
+    client.send(put("log/300", "before all watches"));
+    IntStream.range(100, 200).forEach(offset -> linger("log/" + offset, "log0", offset - 100));
+    long before = replica.state().version();
+    client.send(put("log/150", "in half of the ranges"));
+    client.send(put("log/200", "in all ranges"));
+    watched.dispatch(100, () -> NO_LIMIT);
+    writeAndEvict("elsewhere");
+    watched.expire(75);
+
+    assertThat(drain(resume("log/150", "log0", before))).isEqualTo(2);
+    assertThat(drain(resume("log/151", "log0", before))).isEqualTo(1);
+    assertThat(drain(resume("log/152", "log0", tooEarly))).isZero();
+    assertThat(drain(resume("log/153", "log1", before))).isZero();
   }
 
   @Test
