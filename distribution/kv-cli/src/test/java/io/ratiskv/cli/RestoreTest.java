@@ -57,6 +57,16 @@ class RestoreTest {
   }
 
   @Test
+  void aRestoreFromAnOrdinaryDirectoryIsNotApplied() {
+    Path into = directory.resolve("nothing");
+    Run run = Run.kv("restore", directory.toString(), "--into=" + into, "--servers=a=h:1/h:2");
+
+    assertThat(run.exitCode()).isEqualTo(3);
+    assertThat(run.err()).contains(directory + " is a directory");
+    assertThat(into).doesNotExist();
+  }
+
+  @Test
   void eachRestoreAndForkStartsAtAHigherVersionThanAllEarlierOnes() throws IOException {
     create("first", "restore", backup);
     create("second", "restore", backup);

@@ -3,6 +3,7 @@ package io.ratiskv.cli.backup;
 import io.ratiskv.cli.config.Setting;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.cli.continuous.BackupDirectory;
 import io.ratiskv.cli.continuous.Replay;
 import io.ratiskv.cli.server.ServerOptions;
 import io.ratiskv.statemachine.LongSteps;
@@ -87,6 +88,10 @@ public final class RestoreCommand implements Callable<Integer> {
   }
 
   private void restorePoint() throws IOException {
+    if (!BackupDirectory.isAt(file)) {
+      throw new IOException(
+          file + " is a directory, but not one that 'kv backup --continuous' wrote");
+    }
     try (Replay replay = past.replay(file, options.scratch(), shell)) {
       Replay.Stop stop = replay.run();
       shell.say("stopped at " + stop);
