@@ -7,11 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import io.ratiskv.client.internal.engine.Completions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -122,6 +124,43 @@ class BlockingApplicationTest {
       result(first);
       assertThat(order).containsExactly(0, 1, 2);
     }
+  }
+
+  @Test
+  void callbacksThatLeaveASharedThreadKeepTheirOrderWhileTheClientCloses() throws Exception {
+    ScriptedTransport transport = new ScriptedTransport();
+    AsyncKvClient client =
+        Harness.scripted(transport)
+            .callbackExecutor(Runnable::run)
+            .closeTimeout(Duration.ofMillis(1))
+            .buildAsync();
+    Thread closer = new Thread(client::close);
+    List<Integer> order = new CopyOnWriteArrayList<>();
+    CompletableFuture<Void> first =
+        client
+            .put("k", "first")
+            .thenRun(
+                () -> {
+                  while (!(LockSupport.getBlocker(closer) instanceof Completions)
+                      && closer.getState() != Thread.State.TERMINATED) {
+                    LockSupport.parkNanos(100_000);
+                  }
+                });
+    var server = transport.welcome();
+    server.open(9);
+    replyOnTheTimerThread(client, server);
+    for (int i = 0; i < 8; i++) {
+      int number = i;
+      var unused = client.put("k", "later").thenRun(() -> order.add(number));
+      replyOnTheTimerThread(client, server);
+    }
+    client.calls().engine().runAt(System.nanoTime(), () -> {}).get();
+
+    closer.start();
+    closer.join();
+
+    result(first);
+    assertThat(order).containsExactly(0, 1, 2, 3, 4, 5, 6, 7);
   }
 
   private static void replyOnTheTimerThread(

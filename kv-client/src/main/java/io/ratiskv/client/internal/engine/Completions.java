@@ -365,6 +365,7 @@ public final class Completions {
 
   /** Completes the futures of all settled calls, and stops the threads. */
   void finish() {
+    awaitDirectDeliveries();
     long end = System.nanoTime() + FINISH_NANOS;
     isFinished = true;
     deliveries.forEach(delivery -> delivery.finish(end));
@@ -372,6 +373,19 @@ public final class Completions {
     // No tick follows that could let them pass a blocked listener.
     directListeners.continueOnAnotherThread();
     ClientLog.flush(end);
+  }
+
+  /** Lets queued deliveries keep their order, unless one blocks or is closing the client. */
+  private void awaitDirectDeliveries() {
+    int incomplete = operations.get();
+    while (directDeliveries.isAdvancingElsewhere(System.nanoTime())
+        && !Thread.currentThread().isInterrupted()) {
+      LockSupport.parkNanos(this, POLL_NANOS);
+      if (operations.get() < incomplete) {
+        incomplete = operations.get();
+        directDeliveries.progressed(System.nanoTime());
+      }
+    }
   }
 
   /** Completes the futures of a group of calls. Several threads may run it and share the work. */

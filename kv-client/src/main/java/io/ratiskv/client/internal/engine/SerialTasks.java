@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,11 +32,11 @@ final class SerialTasks implements Executor {
   }
 
   @Override
-  public synchronized void execute(Runnable task) {
-    queue.add(task);
-    if (current == null) {
-      continueOnAnotherThread();
+  public void execute(Runnable task) {
+    synchronized (this) {
+      queue.add(task);
     }
+    startWorkerIf(() -> current == null);
   }
 
   /** Records that the running task is long, but not blocked. */
@@ -44,20 +45,34 @@ final class SerialTasks implements Executor {
   }
 
   /** Lets the waiting tasks pass one that has blocked for too long. */
-  synchronized void rescue(long now) {
-    if (now - progressNanos > MAX_BLOCKED_NANOS) {
-      continueOnAnotherThread();
-    }
+  void rescue(long now) {
+    startWorkerIf(() -> now - progressNanos > MAX_BLOCKED_NANOS);
   }
 
   /** Starts the waiting tasks, if there are any, without waiting for the running one. */
-  synchronized void continueOnAnotherThread() {
-    if (!queue.isEmpty()) {
-      Worker worker = new Worker();
-      threads.execute(worker);
+  void continueOnAnotherThread() {
+    startWorkerIf(() -> true);
+  }
+
+  /** Gives the waiting tasks to a new worker. The condition is evaluated under the lock. */
+  private void startWorkerIf(BooleanSupplier condition) {
+    Worker worker;
+    synchronized (this) {
+      if (queue.isEmpty() || !condition.getAsBoolean()) {
+        return;
+      }
+      worker = new Worker();
       current = worker;
       progressNanos = System.nanoTime();
     }
+    threads.execute(worker);
+  }
+
+  /** Returns whether another thread is working on the tasks, and has not blocked for too long. */
+  synchronized boolean isAdvancingElsewhere(long now) {
+    return current != null
+        && !Thread.currentThread().equals(current.thread)
+        && now - progressNanos <= MAX_BLOCKED_NANOS;
   }
 
   private synchronized @Nullable Runnable next(Worker worker) {
@@ -71,12 +86,26 @@ final class SerialTasks implements Executor {
     return queue.poll();
   }
 
-  /** If a task throws, the worker ends, and {@link #rescue} replaces it. */
+  private void replace(Worker ended) {
+    synchronized (this) {
+      current = ended == current ? null : current;
+    }
+    startWorkerIf(() -> current == null);
+  }
+
+  /** If a task throws, the worker ends, and another one continues. */
   private final class Worker implements Runnable {
+    private volatile @Nullable Thread thread;
+
     @Override
     public void run() {
-      for (Runnable task = next(this); task != null; task = next(this)) {
-        task.run();
+      thread = Thread.currentThread();
+      try {
+        for (Runnable task = next(this); task != null; task = next(this)) {
+          task.run();
+        }
+      } finally {
+        replace(this);
       }
     }
   }

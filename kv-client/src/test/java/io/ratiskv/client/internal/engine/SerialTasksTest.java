@@ -1,6 +1,7 @@
 package io.ratiskv.client.internal.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -28,6 +29,19 @@ class SerialTasksTest {
 
     assertThat(ran).containsExactly("first", "second");
     assertThat(threads).isEmpty();
+  }
+
+  @Test
+  void aTaskThatThrowsDoesNotHoldUpTheNext() {
+    tasks.execute(
+        () -> {
+          throw new IllegalStateException("a listener has failed");
+        });
+    tasks.execute(() -> ran.add("second"));
+    assertThatIllegalStateException().isThrownBy(threads.remove()::run);
+
+    threads.remove().run();
+    assertThat(ran).containsExactly("second");
   }
 
   @Test
