@@ -1,5 +1,6 @@
 package io.ratiskv.embedded;
 
+import java.io.IOException;
 import java.lang.ref.SoftReference;
 import java.time.Duration;
 
@@ -15,6 +16,9 @@ final class HeapFit {
   /** A single start may coincide with a large request of the application. */
   private static final int MAX_FAILED_STARTS = 2;
 
+  /** Cleared once the heap has filled up since the last delay began. */
+  SoftReference<Object> room = new SoftReference<>(new Object());
+
   private int failedStarts;
 
   /** Whether a full heap would now count against the member. */
@@ -22,7 +26,7 @@ final class HeapFit {
 
   /** Sleeps before a restart, and notes whether the heap fills up without the member. */
   void awaitRestart(Duration delay) throws InterruptedException {
-    SoftReference<Object> room = newProbe();
+    room = newProbe();
     Thread.sleep(delay.toMillis());
     // The JVM clears all soft references before it throws an OutOfMemoryError.
     isOnTrial = room.get() != null;
@@ -38,8 +42,19 @@ final class HeapFit {
     }
   }
 
+  /** Call it every second while a server runs, or the JVM may clear the probe as unused. */
   boolean isOnTrial() {
+    var unused = room.get();
     return isOnTrial;
+  }
+
+  /**
+   * Returns whether a full heap has caused a failure. Ratis closes itself without naming the error.
+   * An I/O failure may end a long start, during which the probe was not used.
+   */
+  boolean isFullHeap(Throwable cause) {
+    return FirstFailure.isOutOfMemory(cause)
+        || (!(cause instanceof IOException) && room.get() == null);
   }
 
   /** Records that the member has loaded its data. */

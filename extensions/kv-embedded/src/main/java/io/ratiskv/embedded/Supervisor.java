@@ -34,6 +34,9 @@ final class Supervisor implements AutoCloseable {
   /** The free heap that stopping a server needs. */
   private static final int STOP_BYTES = 2 << 20;
 
+  /** How long to wait for that heap. If the server's own data fills it, only stopping frees it. */
+  private static final long STOP_MEMORY_NANOS = TimeUnit.SECONDS.toNanos(2);
+
   private static final long THREAD_POLL_MILLIS = 1_000;
 
   /** How often a step is repeated while the heap is full. */
@@ -99,7 +102,7 @@ final class Supervisor implements AutoCloseable {
   private boolean runAndReport() throws InterruptedException {
     try {
       MemberFailure failure = runServer();
-      if (!fit.ended(FirstFailure.isOutOfMemory(failure.cause()))) {
+      if (!fit.ended(fit.isFullHeap(failure.cause()))) {
         String message = "its data does not fit into the heap; raise -Xmx: " + failure.message();
         failure = new MemberFailure(id, message, failure.cause(), true);
       }
@@ -175,11 +178,14 @@ final class Supervisor implements AutoCloseable {
 
   /** Stops a failed server. That needs memory, so it is repeated while the heap is full. */
   private void kill(KvServer server, FirstFailure failure) throws InterruptedException {
+    long begin = System.nanoTime();
     while (true) {
       try {
         become(State.STOPPED, failure.of(id).message());
-        // Ratis closes itself only once, so do not begin before the memory is there.
-        var unused = ByteBuffer.allocate(STOP_BYTES);
+        if (System.nanoTime() - begin < STOP_MEMORY_NANOS) {
+          // A close of Ratis that is interrupted is hard to complete, so prefer to wait.
+          var unused = ByteBuffer.allocate(STOP_BYTES);
+        }
         stop(server::kill);
         return;
       } catch (OutOfMemoryError e) {

@@ -2,6 +2,7 @@ package io.ratiskv.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -17,6 +18,17 @@ class HeapFitTest {
       fit.becameReady();
       assertThat(fit.ended(true)).isTrue();
     }
+  }
+
+  @Test
+  void aCloseByRatisCountsAsAFullHeapOnlyIfTheHeapHasFilledUp() throws InterruptedException {
+    fit.awaitRestart(Duration.ZERO);
+    assertThat(fit.isFullHeap(new IllegalStateException("CLOSING"))).isFalse();
+
+    fit.room.clear();
+
+    assertThat(fit.isFullHeap(new IllegalStateException("CLOSING"))).isTrue();
+    assertThat(fit.isFullHeap(new IOException("No space left on device"))).isFalse();
   }
 
   @Test
