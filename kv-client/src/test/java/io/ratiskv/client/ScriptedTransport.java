@@ -187,6 +187,8 @@ final class ScriptedTransport implements Transport {
     private boolean alone;
     private volatile boolean isDuplex;
     private volatile boolean isRetired;
+    private volatile boolean isBehindSlowMessage;
+    private volatile Runnable moveSession = () -> {};
 
     ServerEnd(Endpoint endpoint, Listener<A> listener) {
       this.endpoint = endpoint;
@@ -222,6 +224,22 @@ final class ScriptedTransport implements Transport {
     @Override
     public boolean isOnRetiredConnection() {
       return isRetired;
+    }
+
+    @Override
+    public void carrySession(Runnable move) {
+      moveSession = move;
+    }
+
+    @Override
+    public boolean isBehindSlowMessage() {
+      return isBehindSlowMessage;
+    }
+
+    /** Acts as if a watch of this server received a large message over a slow link. */
+    void fallBehindSlowMessage() {
+      isBehindSlowMessage = true;
+      moveSession.run();
     }
 
     /** Sends the headers that precede the first message. */

@@ -63,6 +63,23 @@ class StandbyTest implements Connection.Owner {
   }
 
   @Test
+  void aSessionLeavesASlowMessageAtOnceAndWaitsLongerForItsNewConnection() {
+    hasLease = false;
+    start();
+
+    session.fallBehindSlowMessage();
+    Session next = after(0).get(N1);
+    assertThat(session.isCancelled()).isTrue();
+    assertThat(session.isAbandoned()).as("the watch keeps its connection").isFalse();
+
+    next.fallBehindSlowMessage();
+    after(7);
+    assertThat(next.isCancelled()).isFalse();
+    after(2);
+    assertThat(next.isAbandoned()).isTrue();
+  }
+
+  @Test
   void aClientMovesToAnAnnouncedLeaderAtOnceAndOnlyOnce() {
     start();
 

@@ -39,6 +39,9 @@ public final class Connection implements Transport.Listener<ServerMessage> {
           .setRead(Read.newBuilder().addKeys(ByteString.copyFrom(new byte[1])))
           .build();
 
+  /** Extends the timeouts while the server's other data shows that the link is only slow. */
+  private static final int SLOW_LINK_FACTOR = 4;
+
   private final Endpoint endpoint;
   private final Owner owner;
   private final Transport.Stream<ClientMessage> stream;
@@ -120,6 +123,11 @@ public final class Connection implements Transport.Listener<ServerMessage> {
   /** Returns whether the session should move now. That would restart a large message. */
   boolean isDisplaced() {
     return isDisplaced && !isTransferring;
+  }
+
+  /** Returns whether the session should not even wait for a new connection to open. */
+  boolean isBlocked() {
+    return isDisplaced() && stream.isBehindSlowMessage();
   }
 
   /** Gives up a silent TCP connection, but keeps the session on it until a new one is open. */
@@ -221,8 +229,8 @@ public final class Connection implements Transport.Listener<ServerMessage> {
 
   /** Returns whether the server, and not a pause or overload of this process, caused a timeout. */
   boolean isSilentFor(long nanos, long now) {
-    allowedNanos = nanos;
-    return silentNanos(now) > nanos && stream.hasPolledSince(receivedNanos + nanos);
+    allowedNanos = stream.isBehindSlowMessage() ? SLOW_LINK_FACTOR * nanos : nanos;
+    return silentNanos(now) > allowedNanos && stream.hasPolledSince(receivedNanos + allowedNanos);
   }
 
   /** Returns how long until the silence reaches its timeout or a multiple of {@code step}. */

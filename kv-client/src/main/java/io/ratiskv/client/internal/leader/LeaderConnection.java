@@ -379,6 +379,10 @@ public final class LeaderConnection {
     Route present = route;
     if (present != null && !guard.isCurrent(present)) {
       leave(unavailable("the cluster was reinitialized or restored"), false, 0, now);
+    } else if (connection != null && present != null && connection.isBlocked()) {
+      // A probe would add a round trip, and each one waits in the slow link's queue.
+      finder.prefer(present.endpoint());
+      leave(unavailable("a large message occupies the connection"), true, 0, now);
     } else if (connection != null && present != null) {
       if (hasStreams) {
         detector.pingIfDue(

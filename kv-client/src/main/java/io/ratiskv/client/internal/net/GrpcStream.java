@@ -166,6 +166,11 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   }
 
   @Override
+  public boolean isBehindSlowMessage() {
+    return transport.hasSlowMessage(link.address);
+  }
+
+  @Override
   public void send(Supplier<M> message) {
     act(
         to -> {
@@ -366,6 +371,9 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
           if (message.continued()) {
             link.checkRelay();
             listener.onProgress();
+            if (isScanOrWatch()) {
+              transport.onSlowMessage(link.address);
+            }
           }
           if (!carriesSession && link.moveSession != null && link.isCrowdedBy(bytes)) {
             transport.setAside(link);

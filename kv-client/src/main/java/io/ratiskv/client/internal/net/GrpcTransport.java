@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoop;
 import org.jspecify.annotations.Nullable;
@@ -41,7 +42,15 @@ public final class GrpcTransport implements Transport {
   /** More host names than a client knows at one time. */
   private static final int MAX_NAMES = 256;
 
+  /** How long a slow message counts after its last progress. A lost packet can stall it so long. */
+  private static final long SLOW_MESSAGE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  private record Progress(Endpoint address, long nanos) {}
+
   private final Channels channels;
+
+  /** The last progress of a slow message of a watch or a scan; null if there was none. */
+  private volatile @Nullable Progress slowMessage;
 
   /**
    * The loop of the first connection to each address. Created eagerly, because it starts slowly.
@@ -180,6 +189,17 @@ public final class GrpcTransport implements Transport {
     } else if (closed || isUseless || (!hasWorked && link.use != Use.LASTING)) {
       retire(link::equals);
     }
+  }
+
+  void onSlowMessage(Endpoint address) {
+    slowMessage = new Progress(address, System.nanoTime());
+  }
+
+  boolean hasSlowMessage(Endpoint address) {
+    Progress last = slowMessage;
+    return last != null
+        && last.address.equals(address)
+        && System.nanoTime() - last.nanos < SLOW_MESSAGE_NANOS;
   }
 
   /** Makes later connections start with the next address of this connection's host name. */

@@ -78,6 +78,14 @@ public interface Transport extends AutoCloseable {
     }
 
     /**
+     * Returns whether a large message of a watch or a scan is arriving slowly from the same
+     * address. It then delays every reply and handshake on that link. Thread-safe.
+     */
+    default boolean isBehindSlowMessage() {
+      return false;
+    }
+
+    /**
      * Returns whether this process has read the connection since the given time. If not, silence
      * proves nothing, and the caller should ask again soon. Thread-safe.
      */
