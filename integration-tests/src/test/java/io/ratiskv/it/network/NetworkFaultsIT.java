@@ -63,6 +63,7 @@ class NetworkFaultsIT {
     for (TcpProxy proxy : servers.proxies()) {
       proxy.delay(Duration.ZERO);
       proxy.throttle(Long.MAX_VALUE);
+      proxy.refuse(false);
     }
     servers.awaitEqualDigests();
   }
@@ -182,6 +183,29 @@ class NetworkFaultsIT {
 
       Eventually.until("the mirror has the value", () -> mirror.get("large/1").found());
       assertThat(lease.isHeld()).isTrue();
+    }
+  }
+
+  @Test
+  void aSessionThatHasLeftASlowValueReturnsIfItGetsNoNewConnection() {
+    String leader = servers.leader();
+    TcpProxy link = servers.clientProxy(leader);
+    String endpoint = link.endpoint().toString();
+    try (KvClient writer = client().endpoints(servers.listener(leader).toString()).build()) {
+      writer.put("crowded/0", "");
+      try (KvClient kv =
+              Firewall.around(client(), null, other -> !other.equals(endpoint))
+                  .endpoints(endpoint)
+                  .build();
+          Mirror mirror = kv.mirror(KeyRange.prefix("crowded/"))) {
+        link.refuse(true);
+        link.throttle(300_000);
+
+        writer.put("crowded/1", MEGABYTE);
+
+        Eventually.until("the mirror has the value", () -> mirror.get("crowded/1").found());
+        assertThat(kv.put("uncrowded", "").applied()).isTrue();
+      }
     }
   }
 

@@ -30,6 +30,7 @@ public final class TcpProxy implements AutoCloseable {
   private final Set<Connection> open = ConcurrentHashMap.newKeySet();
   private final AtomicLong carried = new AtomicLong();
   private final List<Member.Endpoint> targets;
+  private volatile boolean refusesNew;
   private volatile long delayNanos;
   private volatile long maxBytes = Long.MAX_VALUE;
   private volatile long bytesPerSecond = Long.MAX_VALUE;
@@ -61,6 +62,11 @@ public final class TcpProxy implements AutoCloseable {
     bytesPerSecond = bytesEachSecond;
   }
 
+  /** Sets whether new connections are closed at once, as by a server at its limit. */
+  public void refuse(boolean refusesNew) {
+    this.refusesNew = refusesNew;
+  }
+
   /** Closes each connection once it has carried this many bytes in one direction. */
   public void closeAfter(long bytes) {
     maxBytes = bytes;
@@ -84,7 +90,12 @@ public final class TcpProxy implements AutoCloseable {
   private void accept() {
     for (int turn = 0; !port.isClosed(); turn++) {
       try {
-        Connection connection = new Connection(port.accept());
+        Socket client = port.accept();
+        if (refusesNew) {
+          client.close();
+          continue;
+        }
+        Connection connection = new Connection(client);
         Member.Endpoint target = targets.get(turn % targets.size());
         connection.run(() -> connection.connect(target));
       } catch (IOException | RuntimeException e) {

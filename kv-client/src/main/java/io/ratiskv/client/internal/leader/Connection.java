@@ -127,7 +127,10 @@ public final class Connection implements Transport.Listener<ServerMessage> {
 
   /** Returns whether the session should not even wait for a new connection to open. */
   boolean isBlocked() {
-    return isDisplaced() && stream.isBehindSlowMessage();
+    return isDisplaced()
+        && !isRetired()
+        && !stream.isOnLastResort()
+        && stream.isBehindSlowMessage();
   }
 
   /** Gives up a silent TCP connection, but keeps the session on it until a new one is open. */

@@ -171,6 +171,11 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   }
 
   @Override
+  public boolean isOnLastResort() {
+    return link.isLastResort;
+  }
+
+  @Override
   public void send(Supplier<M> message) {
     act(
         to -> {
@@ -318,6 +323,9 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
       method = fallback;
       run(this::restart);
       return;
+    }
+    if (!hasEnded && link.received == 0) {
+      transport.fallBackFrom(link);
     }
     end(status.isOk());
     Kind kind =

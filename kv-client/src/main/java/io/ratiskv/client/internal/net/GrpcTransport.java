@@ -218,6 +218,19 @@ public final class GrpcTransport implements Transport {
     }
   }
 
+  /** Replaces a lasting connection that was refused by a side connection, if one is open. */
+  synchronized void fallBackFrom(Link refused) {
+    Link side = find(refused.address, Use.SIDE, Limits.MAX_STREAMS_PER_CONNECTION);
+    if (refused.use == Use.LASTING
+        && side != null
+        && side.moveSession == null
+        && side.isConnected()) {
+      retire(refused::equals);
+      side.isLastResort = true;
+      side.use = Use.LASTING;
+    }
+  }
+
   synchronized void retire(Predicate<Link> test) {
     for (Link link : links.stream().filter(test).toList()) {
       links.remove(link);

@@ -57,6 +57,9 @@ final class Link {
   /** Whether a shared scan or a watch has asked for a relay. */
   volatile boolean isRelayed;
 
+  /** Whether the session has returned to this connection, because a new one was refused. */
+  volatile boolean isLastResort;
+
   /** The number of messages that the channel has received. */
   volatile long received;
 

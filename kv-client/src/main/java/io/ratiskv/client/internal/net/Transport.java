@@ -85,6 +85,11 @@ public interface Transport extends AutoCloseable {
       return false;
     }
 
+    /** Returns whether this connection is used because a new one was refused. Thread-safe. */
+    default boolean isOnLastResort() {
+      return false;
+    }
+
     /**
      * Returns whether this process has read the connection since the given time. If not, silence
      * proves nothing, and the caller should ask again soon. Thread-safe.
