@@ -63,7 +63,7 @@ class RatisInternalsTest {
         server.raftlog.segmented.SegmentedRaftLogWorker running:boolean
           workerThreadExecutor:ExecutorService
       InterruptedClose
-        server.impl.RaftServerImpl closeFinishedLatch:CountDownLatch lifeCycle:LifeCycle
+        server.impl.RaftServerImpl closeFinishedLatch:CountDownLatch lifeCycle:LifeCycle close()
         util.LifeCycle current:AtomicReference
       JointConsensus
         server.impl.RaftServerImpl state:ServerState

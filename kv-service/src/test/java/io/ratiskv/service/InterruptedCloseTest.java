@@ -42,6 +42,19 @@ class InterruptedCloseTest {
   }
 
   @Test
+  void aServerRestartsInItsJvmAfterAnErrorHasLeftRatisInTheStateClosing() throws IOException {
+    Member self = new Member("n1", endpoint(), endpoint());
+    ServerConfig config = ServerConfig.builder("c", "n1", List.of(self), directory).build();
+    Fatal ignored = (reason, message, cause) -> {};
+    KvServer server = KvServer.start(config, ignored);
+    Object division = RatisInternals.get(server.status().raft(), "division");
+    ((LifeCycle) RatisInternals.get(division, "lifeCycle")).transition(LifeCycle.State.CLOSING);
+    server.kill();
+
+    assertThatCode(() -> KvServer.start(config, ignored).close()).doesNotThrowAnyException();
+  }
+
+  @Test
   void aServerRestartsInItsJvmAfterRatisHasClosedWithoutUnlockingItsStorage() throws Exception {
     Member self = new Member("n1", endpoint(), endpoint());
     ServerConfig config = ServerConfig.builder("c", "n1", List.of(self), directory).build();

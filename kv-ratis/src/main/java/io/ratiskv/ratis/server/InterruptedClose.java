@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.ratis.RatisInternals;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -30,12 +31,13 @@ final class InterruptedClose {
       // The division has not got as far as locking its storage.
       return;
     }
-    LifeCycle.State state = division.getInfo().getLifeCycleState();
-    if (state == LifeCycle.State.CLOSING) {
+    // The change from CLOSING to CLOSED allocates, so a full heap can prevent it too.
+    if (division.getInfo().getLifeCycleState() == LifeCycle.State.CLOSING
+        && isAnyThreadClosing(division)) {
       return;
     }
     if (((CountDownLatch) RatisInternals.get(division, "closeFinishedLatch")).getCount() > 0) {
-      if (state == LifeCycle.State.CLOSED) {
+      if (division.getInfo().getLifeCycleState().isClosingOrClosed()) {
         reopen(division);
       }
       division.close();
@@ -47,6 +49,15 @@ final class InterruptedClose {
       storage.close();
       server.getServerRpc().close();
     }
+  }
+
+  /** Returns whether a thread is closing this division or another one, and may still write. */
+  private static boolean isAnyThreadClosing(RaftServer.Division division) {
+    String name = division.getClass().getName();
+    return Thread.getAllStackTraces().values().stream()
+        .flatMap(Arrays::stream)
+        .anyMatch(
+            frame -> frame.getClassName().equals(name) && frame.getMethodName().equals("close"));
   }
 
   private static void reopen(RaftServer.Division division) {
