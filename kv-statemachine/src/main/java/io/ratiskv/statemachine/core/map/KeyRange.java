@@ -20,14 +20,9 @@ public record KeyRange(Bytes from, Bytes end) {
     return key.compareTo(from) >= 0 && reaches(key);
   }
 
-  /** Returns whether the range consists of all keys that start with {@code from}. */
-  public boolean isPrefix() {
-    return end.equals(from.prefixEnd(from.length()));
-  }
-
   /** Returns a prefix that all keys of the range share. */
   public Bytes prefix() {
-    if (end.length() > 0 && isPrefix()) {
+    if (end.length() > 0 && end.equals(from.prefixEnd(from.length()))) {
       return from;
     }
     int shared = Arrays.mismatch(from.array(), end.array());

@@ -9,7 +9,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RangeHistory {
   /** The heap that an {@link Item} takes, in bytes. */
-  private static final int ITEM_BYTES = 40;
+  static final int ITEM_BYTES = 40;
 
   /** What a change adds to the lag besides a written key and value, in bytes. */
   private static final int LAG_OVERHEAD_BYTES = 64;
@@ -39,12 +38,12 @@ final class RangeHistory {
   /**
    * The key and the new value of a change, which its forms with and without the old value share.
    */
-  static final class Written {
+  private static final class Written {
     private int histories;
   }
 
   /** A change that may be in several histories, and is counted once. */
-  static final class Shared {
+  private static final class Shared {
     private final Change change;
     private final Written written;
     private final long nanos;
@@ -58,6 +57,34 @@ final class RangeHistory {
     }
   }
 
+  /** A new change, which the histories that get it share. */
+  static final class Arrival {
+    final Change change;
+    private final long nanos;
+    private final Written written = new Written();
+    private @Nullable Shared plain;
+    private @Nullable Shared full;
+
+    Arrival(Change change, long nanos) {
+      this.change = change;
+      this.nanos = nanos;
+    }
+
+    /** Returns what the change adds to {@link RangeHistory#bytes()}. */
+    long bytes(boolean withPrevious) {
+      return ITEM_BYTES + shared(withPrevious).change.heapBytes();
+    }
+
+    private Shared shared(boolean withPrevious) {
+      if (withPrevious) {
+        full = full == null ? new Shared(change, true, written, nanos) : full;
+        return full;
+      }
+      plain = plain == null ? new Shared(change, false, written, nanos) : plain;
+      return plain;
+    }
+  }
+
   /** A change, with the running total of the lag before it. */
   private record Item(Shared shared, long lagOffset) {
     long version() {
@@ -66,9 +93,6 @@ final class RangeHistory {
   }
 
   final Key key;
-
-  /** Caches {@link KeyRange#isPrefix}. */
-  final boolean isPrefix;
 
   /** The open cursors that have not lost their position. */
   final Set<WatchCursor> cursors = new LinkedHashSet<>();
@@ -81,9 +105,6 @@ final class RangeHistory {
 
   /** Whether the range is suspended only for a watch that has yet to start. */
   boolean isExpected;
-
-  /** Whether a closed range was given up because this one {@link #covers} it. */
-  boolean isSubstitute;
 
   private final Usage usage;
 
@@ -100,7 +121,6 @@ final class RangeHistory {
 
   RangeHistory(Key key, long since, Usage usage) {
     this.key = key;
-    this.isPrefix = key.range.isPrefix();
     this.since = since;
     this.usage = usage;
   }
@@ -108,20 +128,6 @@ final class RangeHistory {
   /** Returns whether the range has neither an open nor a suspended watch. */
   boolean isClosed() {
     return cursors.isEmpty() && !isSuspended;
-  }
-
-  /** Returns whether this history has every change of another one's range after a version. */
-  boolean covers(RangeHistory other, long version) {
-    KeyRange inner = other.key.range;
-    return since <= version
-        && key.withPrevious == other.key.withPrevious
-        && key.range.contains(inner.from())
-        && (key.range.end().length() == 0
-            || (inner.end().length() > 0 && inner.end().compareTo(key.range.end()) <= 0));
-  }
-
-  List<Change> changesAfter(long version) {
-    return LongStream.range(after(version), end()).mapToObj(i -> at(i).shared.change).toList();
   }
 
   long since() {
@@ -165,7 +171,11 @@ final class RangeHistory {
     return low;
   }
 
-  void add(Shared shared) {
+  void add(Arrival arrival) {
+    append(arrival.shared(key.withPrevious));
+  }
+
+  private void append(Shared shared) {
     items.add(new Item(shared, lagEnd));
     lagEnd += lagBytes(shared.change);
     count(shared, 1);
@@ -188,7 +198,7 @@ final class RangeHistory {
     first -= missing.size();
     offset = first;
     items = new ArrayList<>();
-    missing.forEach(this::add);
+    missing.forEach(this::append);
     items.addAll(later);
     lagEnd = oldLagEnd;
   }

@@ -40,6 +40,16 @@ final class RangeIndex<T> {
         });
   }
 
+  /** Returns whether there are any {@link #candidates} for a key. */
+  boolean hasCandidate(Bytes key) {
+    for (var ofLength : items.headMap(key.length(), true).entrySet()) {
+      if (ofLength.getValue().containsKey(key.head(ofLength.getKey()))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Returns the items of all ranges that contain the key, and possibly a few others. */
   List<T> candidates(Bytes key) {
     List<T> found = new ArrayList<>();

@@ -1,11 +1,8 @@
 package io.ratiskv.statemachine.core.watch;
 
-import static java.util.stream.Collectors.partitioningBy;
-
 import io.ratiskv.statemachine.core.map.KeyRange;
-import io.ratiskv.statemachine.core.watch.ChangeHistory.Change;
 import io.ratiskv.statemachine.core.watch.ChangeInbox.OldBase;
-import io.ratiskv.statemachine.core.watch.RangeHistory.Shared;
+import io.ratiskv.statemachine.core.watch.RangeHistory.Arrival;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -53,11 +50,8 @@ public final class WatchedRanges {
 
   private static final int MAX_LINGERING = 4096;
 
-  /** The limit on the ranges of closed watches that one change is added to. */
-  private static final int MAX_CLOSED_PER_KEY = 16;
-
-  /** The limit on the ranges of closed watches that one change is compared with in vain. */
-  private static final int MAX_CLOSED_NEAR_KEY = 256;
+  /** If a change meets more ranges of closed watches, they become {@link ParkedRanges}. */
+  private static final int MAX_CLOSED_PER_CHANGE = 16;
 
   /** The changes of the history that one {@link #dispatch} searches for new cursors. */
   private static final long MAX_SEARCHED_CHANGES = 2 << 20;
@@ -68,14 +62,14 @@ public final class WatchedRanges {
   private static final Comparator<RangeHistory> LARGEST_FIRST =
       Comparator.comparingLong(RangeHistory::bytes).reversed();
 
-  private static final Comparator<RangeHistory> LOWEST_FIRST =
-      Comparator.comparing((RangeHistory range) -> range.key.range().from())
-          .thenComparingLong(RangeHistory::since);
-
   private final ChangeHistory history;
   private final ChangeInbox inbox;
   private final Map<RangeHistory.Key, RangeHistory> ranges = new HashMap<>();
+
+  /** The ranges that are not parked. */
   private final RangeIndex<RangeHistory> index = new RangeIndex<>();
+
+  private final ParkedRanges parked = new ParkedRanges();
   private final RangeHistory.Usage usage = new RangeHistory.Usage();
   private final List<OldBase> bases = new ArrayList<>();
 
@@ -161,15 +155,17 @@ public final class WatchedRanges {
     for (WatchCursor cursor : news.cursors) {
       while (next < news.changes.size()
           && news.changes.get(next).position() < cursor.startPosition) {
-        add(news.changes.get(next++), now, changed);
-        shrinkTo(maxBytes);
+        add(new Arrival(news.changes.get(next++), now), changed, maxBytes);
       }
       place(cursor, now);
       shrinkTo(maxBytes);
     }
     while (next < news.changes.size()) {
-      add(news.changes.get(next++), now, changed);
-      shrinkTo(maxBytes);
+      add(new Arrival(news.changes.get(next++), now), changed, maxBytes);
+    }
+    if (!news.bases.isEmpty()) {
+      // Only a change that is in a range keeps its base.
+      deliverParked(maxBytes);
     }
     for (RangeHistory range : changed) {
       if (range.lag(range.slowest()) > maxLag()) {
@@ -179,8 +175,12 @@ public final class WatchedRanges {
       woken.addAll(range.cursors);
     }
     if (changed.stream().anyMatch(lingering::containsKey)) {
-      shrinkLingeringTo(Math.max(RELAXED_BYTES, Math.min(MAX_LAG_BYTES, maxBytes / 3)));
+      shrinkLingeringTo(lingeringLimit(maxBytes));
     }
+  }
+
+  private static long lingeringLimit(long maxBytes) {
+    return Math.max(RELAXED_BYTES, Math.min(MAX_LAG_BYTES, maxBytes / 3));
   }
 
   private void trim(RangeHistory range) {
@@ -218,83 +218,36 @@ public final class WatchedRanges {
     return Math.max(MAX_LAG_BYTES, history.maxBytes());
   }
 
-  private void add(Change change, long now, Set<RangeHistory> changed) {
-    RangeHistory.Written written = new RangeHistory.Written();
-    Shared plain = null;
-    Shared full = null;
-    List<RangeHistory> candidates = index.candidates(change.key());
+  private void add(Arrival arrival, Set<RangeHistory> changed, long maxBytes) {
+    parked.add(arrival);
+    List<RangeHistory> candidates = index.candidates(arrival.change.key());
     int closed = 0;
-    int closedNear = 0;
     for (RangeHistory range : candidates) {
-      if (range.key.range().contains(change.key())) {
-        if (range.key.withPrevious()) {
-          full = full == null ? new Shared(change, true, written, now) : full;
-          range.add(full);
-        } else {
-          plain = plain == null ? new Shared(change, false, written, now) : plain;
-          range.add(plain);
-        }
+      if (range.key.range().contains(arrival.change.key())) {
+        range.add(arrival);
         changed.add(range);
-        closed += range.isClosed() ? 1 : 0;
-      } else {
-        closedNear += range.isClosed() ? 1 : 0;
       }
+      closed += range.isClosed() ? 1 : 0;
     }
-    if (closed > MAX_CLOSED_PER_KEY || closedNear > MAX_CLOSED_NEAR_KEY) {
-      Map<Boolean, List<RangeHistory>> byContains =
-          candidates.stream()
-              .filter(RangeHistory::isClosed)
-              .collect(partitioningBy(range -> range.key.range().contains(change.key())));
-      keepOnly(MAX_CLOSED_PER_KEY, dropCovered(byContains.getOrDefault(true, List.of())));
-      keepOnly(MAX_CLOSED_NEAR_KEY, byContains.getOrDefault(false, List.of()));
+    if (closed > MAX_CLOSED_PER_CHANGE) {
+      candidates.stream().filter(RangeHistory::isClosed).forEach(this::park);
     }
+    if (parked.isFull()) {
+      deliverParked(maxBytes);
+    }
+    shrinkTo(maxBytes);
   }
 
-  /**
-   * Of too many overlapping closed ranges, gives up those that a wider one covers, and returns the
-   * rest. Their watches resume from the wider range, which lingers as long as they would have.
-   */
-  private List<RangeHistory> dropCovered(List<RangeHistory> closed) {
-    if (closed.size() <= MAX_CLOSED_PER_KEY) {
-      return closed;
-    }
-    List<RangeHistory> kept = new ArrayList<>();
-    for (RangeHistory range : closed.stream().sorted(LOWEST_FIRST).toList()) {
-      RangeHistory wider =
-          range.isPrefix
-              ? null
-              : kept.stream()
-                  .limit(MAX_CLOSED_PER_KEY)
-                  .filter(each -> each.covers(range, range.since()))
-                  .findFirst()
-                  .orElse(null);
-      if (wider == null) {
-        kept.add(range);
-      } else {
-        wider.isSubstitute = true;
-        long closedNanos = lingering.getOrDefault(range, dispatchedNanos);
-        lingering.merge(wider, closedNanos, (own, other) -> other - own > 0 ? other : own);
-        stopLingering(range);
-      }
-    }
-    return kept;
+  private void park(RangeHistory range) {
+    index.remove(range.key.range(), range);
+    parked.park(range);
   }
 
-  /**
-   * Gives up the surplus of some closed ranges, oldest first. Prefixes go last: few of them
-   * overlap, so the surplus comes from watches with moving bounds, which rarely resume.
-   */
-  private void keepOnly(int limit, List<RangeHistory> closed) {
-    if (closed.size() > limit) {
-      // The margin lets the next changes skip this work.
-      closed.stream()
-          .sorted(
-              Comparator.comparing((RangeHistory range) -> range.isPrefix)
-                  .thenComparingLong(range -> lingering.getOrDefault(range, 0L) - dispatchedNanos))
-          .limit(closed.size() - limit + limit / 4)
-          .toList()
-          .forEach(this::stopLingering);
-    }
+  private void deliverParked(long maxBytes) {
+    long limit = lingeringLimit(maxBytes);
+    parked.deliver(Math.min(limit, maxBytes) - usage.bytes, limit).forEach(this::stopLingering);
+    shrinkLingeringTo(limit);
+    shrinkTo(maxBytes);
   }
 
   /** Places a cursor. The ranges must have exactly the changes up to its start. */
@@ -304,17 +257,11 @@ public final class WatchedRanges {
       range = new RangeHistory(cursor.key, cursor.startVersion, usage);
       ranges.put(cursor.key, range);
       index.add(cursor.key.range(), range);
+    } else if (parked.unpark(range)) {
+      index.add(cursor.key.range(), range);
     }
     if (cursor.wanted < range.since() && cursor.earlier != null) {
       range.extend(cursor.wanted, cursor.earlier, now);
-    }
-    if (cursor.wanted != NO_VERSION && cursor.wanted < range.since()) {
-      for (RangeHistory wider : index.candidates(cursor.key.range().from())) {
-        if (wider.isSubstitute && wider.covers(range, cursor.wanted)) {
-          range.extend(cursor.wanted, wider.changesAfter(cursor.wanted), now);
-          break;
-        }
-      }
     }
     cursor.earlier = null;
     cursor.isResumed = cursor.wanted >= range.since() && cursor.wanted <= cursor.startVersion;
@@ -394,6 +341,7 @@ public final class WatchedRanges {
     if (range.isClosed() && !lingering.containsKey(range) && ranges.remove(range.key, range)) {
       range.discardBefore(range.end());
       index.remove(range.key.range(), range);
+      parked.remove(range);
     }
   }
 

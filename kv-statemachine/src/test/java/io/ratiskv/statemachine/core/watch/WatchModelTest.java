@@ -102,7 +102,7 @@ class WatchModelTest {
     }
 
     private final class Watcher {
-      final KeyRange range = RANGES.get(random.nextInt(RANGES.size()));
+      final KeyRange range;
       final boolean withPrevious = random.nextBoolean();
 
       /** The changes of an operation that has not arrived completely. */
@@ -112,6 +112,10 @@ class WatchModelTest {
       long known = Math.max(0, replica.state().version() - random.nextInt(3));
 
       WatchCursor cursor;
+
+      Watcher(KeyRange range) {
+        this.range = range;
+      }
 
       /** Opens a stream. Returns false if it had to skip to the present, as a mirror does. */
       boolean open() {
@@ -187,9 +191,34 @@ class WatchModelTest {
     }
 
     private void addWatcher() {
-      Watcher added = new Watcher();
+      Watcher added = new Watcher(RANGES.get(random.nextInt(RANGES.size())));
       added.open();
       watchers.add(added);
+    }
+
+    /** Closes so many overlapping watches that their ranges are parked, and resumes them later. */
+    private void closeAndResumeMany() {
+      List<Watcher> crowd =
+          IntStream.range(0, 20)
+              .mapToObj(i -> new Watcher(range("a/" + i, "b/" + random.nextInt(9))))
+              .toList();
+      for (Watcher each : crowd) {
+        each.open();
+        watched.linger(each.cursor, 0);
+        watched.close(each.cursor, 0, false);
+      }
+      for (int i = 0; i < 3; i++) {
+        write();
+        dispatch();
+        if (random.nextInt(3) == 0) {
+          seal();
+        }
+      }
+      for (Watcher each : crowd) {
+        assertThat(each.open() || maxBytes < NO_LIMIT).as("a closed watch resumes").isTrue();
+        each.read(maxBytes == NO_LIMIT ? 200 : 20);
+        each.close();
+      }
     }
 
     /** Starts again from a new snapshot. A crash loses the history. */
@@ -229,6 +258,8 @@ class WatchModelTest {
           case 7 -> {
             if (random.nextInt(4) == 0) {
               restart(random.nextInt(3) > 0);
+            } else if (random.nextInt(4) == 0) {
+              closeAndResumeMany();
             }
           }
           default -> write();

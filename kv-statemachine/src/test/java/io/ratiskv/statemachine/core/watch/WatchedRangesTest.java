@@ -237,48 +237,61 @@ class WatchedRangesTest {
   }
 
   @Test
-  void ofManyOverlappingClosedRangesOnlyThePrefixesAndTheNewestKeepAChange() {
-    linger("log/2", "log/3", 0);
+  void eachOfManyOverlappingClosedRangesKeepsItsChanges() {
+    IntStream.range(100, 400).forEach(i -> linger("log/" + i, "log/" + (i + 300), i));
+    long before = replica.state().version();
+    client.send(put("log/150", "in 51 ranges"));
+    client.send(put("log/z", "in none"));
+
+    writeAndEvict("log/399");
+
+    for (int i = 100; i < 400; i++) {
+      assertThat(drain(resume("log/" + i, "log/" + (i + 300), before))).isEqualTo(i <= 150 ? 2 : 1);
+    }
+  }
+
+  @Test
+  void aChangeIsNotCopiedToManyClosedRangesBeforeABatchIsFull() {
+    IntStream.range(100, 200).forEach(offset -> linger("log/" + offset, "log0", offset));
+    long before = replica.state().version();
+    client.send(put("log/200", "entry"));
+    watched.dispatch(100, () -> NO_LIMIT);
+    long bytes = watched.bytes();
+
+    client.send(put("log/201", "entry"));
+    watched.dispatch(100, () -> NO_LIMIT);
+    assertThat(watched.bytes()).isEqualTo(bytes);
+
+    writeMebibytes("log/3", 1, NO_LIMIT);
+    assertThat(watched.bytes()).isGreaterThan(1 << 20);
+    writeAndEvict("log/202");
+    assertThat(drain(resume("log/150", "log0", before))).isEqualTo(4);
+  }
+
+  @Test
+  void ofManyOverlappingClosedRangesOnlyTheBusyOnesGiveWayAtTheLimit() {
     IntStream.range(100, 200).forEach(i -> linger("log/" + i, "log/" + (i + 200), i));
     long before = replica.state().version();
-
-    writeAndEvict("log/200");
-
-    assertThat(drain(resume("log/2", "log/3", before))).isEqualTo(1);
-    assertThat(drain(resume("log/199", "log/399", before))).isEqualTo(1);
-    assertThat(drain(resume("log/180", "log/380", before))).isZero();
-  }
-
-  @Test
-  void manyClosedRangesResumeFromTheOneThatCoversThemForAsLongAsEachWouldLinger() {
-    long tooEarly = replica.state().version();
-    client.send(put("log/300", "before all watches"));
-    IntStream.range(100, 200).forEach(offset -> linger("log/" + offset, "log0", offset - 100));
-    long before = replica.state().version();
-    client.send(put("log/150", "in half of the ranges"));
     client.send(put("log/200", "in all ranges"));
-    watched.dispatch(100, () -> NO_LIMIT);
-    writeAndEvict("elsewhere");
-    watched.expire(75);
 
-    assertThat(drain(resume("log/150", "log0", before))).isEqualTo(2);
-    assertThat(drain(resume("log/151", "log0", before))).isEqualTo(1);
-    assertThat(drain(resume("log/152", "log0", tooEarly))).isZero();
-    assertThat(drain(resume("log/153", "log1", before))).isZero();
+    writeMebibytes("log/350", 40, 48 << 20);
+
+    assertThat(watched.bytes()).isLessThan(16 << 20);
+    assertThat(drain(resume("log/150", "log/350", before))).isEqualTo(1);
+    assertThat(resume("log/151", "log/351", before).isResumed()).isFalse();
   }
 
   @Test
-  void aChangeIsComparedWithALimitedNumberOfClosedRangesThatDoNotContainIt() {
-    linger("log/a", "log/b1", 0);
-    IntStream.range(100, 400).forEach(end -> linger("log/", "log/" + end, end));
-    linger("log/c", "log/d1", 400);
-    client.send(put("log/z", "in no range"));
+  void aClosedRangeThatHasMissedABatchDoesNotResume() {
+    IntStream.range(1000, 5000).forEach(offset -> linger("log/" + offset, "log0", offset));
+    long before = replica.state().version();
+    IntStream.range(0, 1100).forEach(i -> client.send(put("log/9" + i, "x".repeat(1000))));
     watched.dispatch(100, () -> NO_LIMIT);
+    writeAndEvict("log/9");
 
-    writeMebibytes("log/a", 1, NO_LIMIT);
-    assertThat(watched.bytes()).isZero();
-    writeMebibytes("log/c", 1, NO_LIMIT);
-    assertThat(watched.bytes()).isPositive();
+    assertThat(watched.bytes()).isLessThan(64 << 20);
+    assertThat(IntStream.range(1000, 5000).map(i -> drain(resume("log/" + i, "log0", before))))
+        .containsOnly(0, 1101);
   }
 
   @Test
