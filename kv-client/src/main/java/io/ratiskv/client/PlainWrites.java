@@ -2,6 +2,7 @@ package io.ratiskv.client;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.client.CallListener.Kind;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
 import java.util.ArrayList;
@@ -19,8 +20,7 @@ import org.jspecify.annotations.Nullable;
  * value. Not thread-safe.
  *
  * <p>Only writes that were applied count. A write that repeats one is rejected, if it has no
- * conditions or they hold in what the function has read. If only the servers can tell, it is sent,
- * and the call ends if it was applied.
+ * conditions or they hold. If the function's reads do not show that, the servers are asked.
  */
 final class PlainWrites {
   /** The outcome of a plain write. Thread-safe. */
@@ -67,21 +67,15 @@ final class PlainWrites {
   /** The scans to which this attempt has added a key. */
   private final Map<List<ByteString>, Overwrite> extended = new HashMap<>();
 
-  /** The repeats that this attempt has sent because their conditions might fail, by key. */
-  private final Map<ByteString, Overwrite> possibleRepeats = new HashMap<>();
-
+  private final TxDeadline deadline;
   private @Nullable Tx tx;
   private @Nullable ReadSet reads;
 
-  /** Throws if the last attempt has repeated a conditional write. */
+  PlainWrites(TxDeadline deadline) {
+    this.deadline = deadline;
+  }
+
   void startAttempt(Tx newTx, ReadSet newReads) {
-    possibleRepeats.forEach(
-        (key, write) -> {
-          if (write.isApplied()) {
-            throw conflict(key, "Such a write was applied in two attempts");
-          }
-        });
-    possibleRepeats.clear();
     current.forEach(this::remember);
     current.clear();
     // A function that has not reached its end may have more defaults to create.
@@ -134,8 +128,12 @@ final class PlainWrites {
               otherwise.containsKey(key),
               seen.version(),
               operations.hashCode());
-      if (!isConditional || !restores(key, operations)) {
-        checkRepeat(key, write, forecast);
+      String history = isConditional && restores(key, operations) ? null : historyOf(key);
+      if (history != null) {
+        forecast = forecast == ConditionForecast.UNKNOWN ? ask(parts, key, history) : forecast;
+        if (forecast == ConditionForecast.HOLD ? write.inThen : write.inOtherwise) {
+          throw reject(key, history, null);
+        }
       }
       writes.put(key, write);
     }
@@ -183,15 +181,17 @@ final class PlainWrites {
     return version == 0 || (!accumulates && operations.hashCode() == last.hash);
   }
 
-  private void checkRepeat(ByteString key, Overwrite write, ConditionForecast forecast) {
-    String history = historyOf(key);
-    if (history == null) {
-      return;
-    }
-    if (forecast == ConditionForecast.UNKNOWN) {
-      possibleRepeats.merge(key, write, PlainWrites::firstApplied);
-    } else if (forecast == ConditionForecast.HOLD ? write.inThen : write.inOtherwise) {
-      throw requireNonNull(tx).fail(conflict(key, history));
+  /** Has the servers evaluate a write's conditions. Without their response, it is rejected. */
+  private ConditionForecast ask(Transaction write, ByteString key, String history) {
+    Transaction conditions = Transaction.newBuilder().addAllWhen(write.getWhenList()).build();
+    long epoch = requireNonNull(reads).epoch();
+    try {
+      WriteCalls writes = deadline.calls().direct().writes();
+      return writes.commitInEpoch(Kind.TRANSACTION, conditions, epoch, () -> {}) == null
+          ? ConditionForecast.HOLD
+          : ConditionForecast.FAIL;
+    } catch (KvException e) {
+      throw reject(key, history, e);
     }
   }
 
@@ -230,14 +230,16 @@ final class PlainWrites {
     return first.isApplied() ? first : next;
   }
 
-  private IllegalStateException conflict(ByteString key, String history) {
+  /** Fails the attempt, and returns the exception to throw. */
+  private RuntimeException reject(ByteString key, String history, @Nullable KvException cause) {
     KeyRange scan = requireNonNull(reads).scanOf(key);
-    return new IllegalStateException(
+    String message =
         ("the function of transact conflicts with itself: it has read %s, and writes %s outside the"
                 + " transaction. %s. To write inside it, use tx or tx.map(map)")
             .formatted(
                 scan == null ? TxConflict.describe(key) : TxConflict.describe(scan),
                 TxConflict.describe(key),
-                history));
+                history);
+    return requireNonNull(tx).fail(new IllegalStateException(message, cause));
   }
 }

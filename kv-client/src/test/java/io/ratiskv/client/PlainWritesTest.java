@@ -157,15 +157,24 @@ class PlainWritesTest {
     assertThat(kv.get("stock").valueAsString()).isEqualTo("5");
   }
 
-  @Test
-  void aWriteThatAnUnreadKeyAllowsAgainEndsTheCall() {
+  @ParameterizedTest
+  @ValueSource(strings = {"blocking", "async", "otherwise"})
+  void aWriteThatAnUnreadKeyAllowsAgainIsAppliedOnce(String form) {
     kv.put("stock", "20");
+    Transaction sale =
+        form.equals("otherwise")
+            ? new Transaction().when("closed", If.exists()).otherwise().increment("stock", -1)
+            : new Transaction().when("closed", If.absent()).increment("stock", -1);
     assertRejected(
         tx -> {
           tx.get("stock");
-          kv.commit(new Transaction().when("closed", If.absent()).increment("stock", -1));
+          if (form.equals("async")) {
+            var unused = kv.async().commit(sale);
+          } else {
+            kv.commit(sale);
+          }
         });
-    assertThat(kv.get("stock").valueAsString()).isEqualTo("18");
+    assertThat(kv.get("stock").valueAsString()).isEqualTo("19");
   }
 
   private void assertRejected(Consumer<Tx> slip) {
