@@ -34,6 +34,11 @@ final class FirstFailure implements Fatal {
     return reason != null;
   }
 
+  /** Returns whether the server failed to load a snapshot that the leader had sent. */
+  synchronized boolean isInSnapshot() {
+    return reason == Reason.SNAPSHOT_INSTALL_FAILED;
+  }
+
   /** Describes the failure, which must have happened. */
   synchronized MemberFailure of(String member) {
     Throwable thrown = requireNonNull(cause);

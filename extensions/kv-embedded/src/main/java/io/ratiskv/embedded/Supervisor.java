@@ -90,36 +90,46 @@ final class Supervisor implements AutoCloseable {
 
   private void run() {
     try {
-      while (runAndReport()) {
-        fit.awaitRestart(RESTART_DELAY);
-      }
+      boolean restarts;
+      do {
+        restarts = runAndAwaitRestart();
+      } while (restarts);
     } catch (InterruptedException e) {
       become(State.ENDED, "closed");
     }
   }
 
-  /** Runs a server until it fails, and returns whether to restart it. */
-  private boolean runAndReport() throws InterruptedException {
+  /** Runs a server until it fails. Returns true once it is time to restart it. */
+  private boolean runAndAwaitRestart() throws InterruptedException {
     try {
       MemberFailure failure = runServer();
-      if (!fit.ended(fit.isFullHeap(failure.cause()))) {
-        String message = "its data does not fit into the heap; raise -Xmx: " + failure.message();
-        failure = new MemberFailure(id, message, failure.cause(), true);
+      if (fit.ended(failure.cause())) {
+        announce(failure);
+        if (failure.isFinal() || fit.awaitRestart(RESTART_DELAY)) {
+          return !failure.isFinal();
+        }
       }
-      become(failure.isFinal() ? State.ENDED : State.STOPPED, failure.message());
-      notifyListener(failure);
-      return !failure.isFinal();
+      announce(doesNotFit(failure));
+      return false;
     } catch (OutOfMemoryError e) {
       checkOpen();
       // No server runs now. If the failure was final, the next start fails in the same way.
+      boolean unused = fit.awaitRestart(RESTART_DELAY);
       return true;
     }
   }
 
+  private MemberFailure doesNotFit(MemberFailure failure) {
+    String message = "its data does not fit into the heap; raise -Xmx: " + failure.message();
+    return new MemberFailure(id, message, failure.cause(), true);
+  }
+
   /**
-   * Notifies the listener, unless the failure repeats the last one: a disk may be full for hours.
+   * Changes the state, and notifies the listener unless the failure repeats the last one: a disk
+   * may be full for hours.
    */
-  private void notifyListener(MemberFailure failure) {
+  private void announce(MemberFailure failure) {
+    become(failure.isFinal() ? State.ENDED : State.STOPPED, failure.message());
     if (failure.message().equals(lastReported)) {
       return;
     }
@@ -181,8 +191,12 @@ final class Supervisor implements AutoCloseable {
     long begin = System.nanoTime();
     while (true) {
       try {
+        fit.dataBytes =
+            failure.isInSnapshot()
+                ? HeapFit.UNKNOWN_BYTES
+                : server.status().raft().state().heapBytes();
         become(State.STOPPED, failure.of(id).message());
-        if (System.nanoTime() - begin < STOP_MEMORY_NANOS) {
+        if (fit.mayFit() && System.nanoTime() - begin < STOP_MEMORY_NANOS) {
           // A close of Ratis that is interrupted is hard to complete, so prefer to wait.
           var unused = ByteBuffer.allocate(STOP_BYTES);
         }

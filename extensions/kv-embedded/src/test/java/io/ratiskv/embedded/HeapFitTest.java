@@ -3,6 +3,7 @@ package io.ratiskv.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.lang.ref.Reference;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -11,13 +12,41 @@ class HeapFitTest {
 
   @Test
   void aMemberThatBecomesReadyBetweenFullHeapsKeepsRestarting() throws InterruptedException {
+    fit.dataBytes = 0;
     for (int i = 0; i < 5; i++) {
-      fit.awaitRestart(Duration.ZERO);
-      assertThat(fit.ended(true)).isTrue();
-      fit.awaitRestart(Duration.ZERO);
+      assertThat(fit.awaitRestart(Duration.ZERO)).isTrue();
+      assertThat(fit.ended(new OutOfMemoryError())).isTrue();
+      assertThat(fit.awaitRestart(Duration.ZERO)).isTrue();
       fit.becameReady();
-      assertThat(fit.ended(true)).isTrue();
+      assertThat(fit.ended(new OutOfMemoryError())).isTrue();
     }
+  }
+
+  @Test
+  void twoRestartsInARowThatFillTheHeapAreTheLast() throws InterruptedException {
+    fit.dataBytes = 0;
+    fit.awaitRestart(Duration.ZERO);
+    assertThat(fit.ended(new OutOfMemoryError())).isTrue();
+    fit.awaitRestart(Duration.ZERO);
+    assertThat(fit.ended(new OutOfMemoryError())).isFalse();
+  }
+
+  @Test
+  void dataThatTakesHalfOfTheHeapIsNotLoadedAgain() {
+    fit.dataBytes = Runtime.getRuntime().maxMemory() / 2;
+
+    assertThat(fit.ended(new IOException("No space left on device"))).isTrue();
+    assertThat(fit.ended(new OutOfMemoryError())).isFalse();
+  }
+
+  @Test
+  void dataForWhichTheApplicationLeavesNoRoomIsNotLoadedAgain() throws InterruptedException {
+    byte[] application = new byte[16 << 20];
+    fit.dataBytes = (Runtime.getRuntime().maxMemory() - application.length) / 2;
+
+    assertThat(fit.ended(new OutOfMemoryError())).isTrue();
+    assertThat(fit.awaitRestart(Duration.ZERO)).isFalse();
+    Reference.reachabilityFence(application);
   }
 
   @Test
@@ -35,7 +64,7 @@ class HeapFitTest {
   void aMemberThatCannotStartForAnotherReasonKeepsRestarting() throws InterruptedException {
     for (int i = 0; i < 5; i++) {
       fit.awaitRestart(Duration.ZERO);
-      assertThat(fit.ended(false)).isTrue();
+      assertThat(fit.ended(new IOException("no disk"))).isTrue();
     }
   }
 }

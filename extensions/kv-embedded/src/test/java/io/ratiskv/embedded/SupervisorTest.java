@@ -68,7 +68,7 @@ class SupervisorTest {
   }
 
   @Test
-  void aMemberThatFillsTheHeapAtEveryStartStopsPermanently() throws Exception {
+  void aMemberThatFillsTheHeapAtItsFirstStartDoesNotFillItAgain() throws Exception {
     Supervisor.Starter tooLarge =
         (fatal, status) -> {
           servers.add(fatal);
@@ -76,13 +76,22 @@ class SupervisorTest {
         };
     try (Supervisor member = Supervisor.start("n1", tooLarge, failures::add)) {
       assertThat(member.awaitRunning(TIMEOUT)).isFalse();
-      await().until(() -> failures.size() == 2);
 
-      assertThat(servers).hasSize(3);
-      assertThat(failures)
-          .last()
+      assertThat(failures.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
           .hasToString(
               "member n1 stopped permanently: its data does not fit into the heap; raise -Xmx: no heap");
+      assertThat(servers).hasSize(1);
+    }
+  }
+
+  @Test
+  void aMemberThatFillsTheHeapWithTheLeadersSnapshotDoesNotLoadItAgain() throws Exception {
+    try (Supervisor member = Supervisor.start("n1", starter(), failures::add)) {
+      assertThat(member.awaitRunning(TIMEOUT)).isTrue();
+
+      fail(Fatal.Reason.SNAPSHOT_INSTALL_FAILED, "no heap", new OutOfMemoryError());
+
+      assertThat(failures.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS).isFinal()).isTrue();
     }
   }
 
