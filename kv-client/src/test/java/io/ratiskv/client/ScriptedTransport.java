@@ -237,8 +237,13 @@ final class ScriptedTransport implements Transport {
     }
 
     /** Acts as if a watch of this server received a large message over a slow link. */
-    void fallBehindSlowMessage() {
+    void seeSlowMessage() {
       isBehindSlowMessage = true;
+    }
+
+    /** Like {@link #seeSlowMessage}, with the watch on this session's connection. */
+    void fallBehindSlowMessage() {
+      seeSlowMessage();
       moveSession.run();
     }
 

@@ -45,6 +45,7 @@ class StandbyTest implements Connection.Owner {
   private boolean hasLease = true;
   private boolean hasWatch;
   private boolean announces = true;
+  private boolean exempts = true;
 
   @Test
   void onlyAClientWithALeaseOrAWatchConnectsToTheFollowers() {
@@ -64,7 +65,6 @@ class StandbyTest implements Connection.Owner {
 
   @Test
   void aSessionLeavesASlowMessageAtOnceAndWaitsLongerForItsNewConnection() {
-    hasLease = false;
     start();
 
     session.fallBehindSlowMessage();
@@ -73,10 +73,68 @@ class StandbyTest implements Connection.Owner {
     assertThat(session.isAbandoned()).as("the watch keeps its connection").isFalse();
 
     next.fallBehindSlowMessage();
-    after(7);
+    after(5);
     assertThat(next.isCancelled()).isFalse();
     after(2);
     assertThat(next.isAbandoned()).isTrue();
+  }
+
+  @Test
+  void withoutStandbysANewConnectionBehindASlowMessageGetsTheUsualTime() {
+    hasLease = false;
+    start();
+    session.fallBehindSlowMessage();
+    Session next = after(0).get(N1);
+    next.seeSlowMessage();
+
+    after(2.1);
+
+    assertThat(next.isAbandoned()).isTrue();
+  }
+
+  @Test
+  void aSlowMessageDelaysTheEndOfASilentSessionToFourSecondsAtMost() {
+    start();
+    respond();
+    hasWatch = true;
+    session.seeSlowMessage();
+    after(30);
+    answer(after(1));
+    assertThat(after(2.9)).isEmpty();
+
+    after(0.2);
+
+    assertThat(session.isOnRetiredConnection()).isTrue();
+  }
+
+  @Test
+  void aSlowMessageDoesNotDelayAClientWhomNoFollowerWouldTellOfANewLeader() {
+    hasLease = false;
+    start();
+    session.seeSlowMessage();
+    hasWatch = true;
+    after(1.1);
+
+    after(2.1);
+
+    assertThat(session.isAbandoned()).isTrue();
+  }
+
+  @Test
+  void relayedWatchesGetNoSecondConnectionUntilTheServersExemptItFromTheirLimit() {
+    exempts = false;
+    start();
+    after(25);
+    assertThat(transport.separatesRelayed).isFalse();
+
+    exempts = true;
+    session.disconnect();
+    hasLease = false;
+    leader.hurry();
+    after(0.1).values().forEach(stream -> stream.reply(welcome(N1, N1, 1)));
+    after(0);
+
+    assertThat(transport.separatesRelayed).isTrue();
   }
 
   @Test
@@ -360,6 +418,7 @@ class StandbyTest implements Connection.Owner {
     message
         .getWelcomeBuilder()
         .setAnnouncesLeaders(announces)
+        .setExemptsRelayedConnections(exempts)
         .addAllEndpoints(List.of("h1:1", "h2:2", "h3:3"));
     return message.build();
   }

@@ -10,6 +10,7 @@ import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.diagnostics.Client;
+import io.ratiskv.service.grpc.CallOrigin;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
@@ -65,6 +66,7 @@ final class Handshakes {
             .setMembers(committer.raft().size())
             .setFeatureLevel(featureLevel)
             .setKeepsStartingWatches(true)
+            .setExemptsRelayedConnections(!CallOrigin.current().hasOldRelay())
             .setServesStaleReads(true);
     if (leader != null) {
       welcome.setLeader(leader);

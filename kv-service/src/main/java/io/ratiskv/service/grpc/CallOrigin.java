@@ -16,12 +16,13 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a gRPC call comes from. It is only shown to operators, and grants nothing.
+ * Where a gRPC call comes from. It only informs operators and the client, and grants nothing.
  *
  * @param address the client's address as host:port, even if a follower relays the call
  * @param header the value of {@link Headers#CLIENT}; empty if there is none
+ * @param hasOldRelay whether a follower before release 0.8.0 relays the call
  */
-public record CallOrigin(String address, String header) {
+public record CallOrigin(String address, String header, boolean hasOldRelay) {
   /** Fits the longest name that the Java client allows, with every byte encoded. */
   private static final int MAX_HEADER_CHARS = 1280;
 
@@ -31,7 +32,7 @@ public record CallOrigin(String address, String header) {
   private static final CharMatcher PRINTABLE = CharMatcher.inRange(' ', '~');
 
   private static final Context.Key<CallOrigin> CURRENT =
-      Context.keyWithDefault("kv-origin", new CallOrigin("", ""));
+      Context.keyWithDefault("kv-origin", new CallOrigin("", "", false));
 
   /** Returns the origin of the current call, if its service has the {@link #interceptor}. */
   public static CallOrigin current() {
@@ -59,7 +60,8 @@ public record CallOrigin(String address, String header) {
             : "";
     return new CallOrigin(
         relayed.isEmpty() ? remoteAddress(call) : relayed,
-        within(headers.get(Headers.CLIENT), MAX_HEADER_CHARS));
+        within(headers.get(Headers.CLIENT), MAX_HEADER_CHARS),
+        headers.containsKey(Headers.CALLER) && !headers.containsKey(Headers.ADDRESS));
   }
 
   private static String within(@Nullable String header, int maxChars) {

@@ -39,9 +39,6 @@ public final class Connection implements Transport.Listener<ServerMessage> {
           .setRead(Read.newBuilder().addKeys(ByteString.copyFrom(new byte[1])))
           .build();
 
-  /** Extends the timeouts while the server's other data shows that the link is only slow. */
-  private static final int SLOW_LINK_FACTOR = 4;
-
   private final Endpoint endpoint;
   private final Owner owner;
   private final Transport.Stream<ClientMessage> stream;
@@ -127,10 +124,12 @@ public final class Connection implements Transport.Listener<ServerMessage> {
 
   /** Returns whether the session should not even wait for a new connection to open. */
   boolean isBlocked() {
-    return isDisplaced()
-        && !isRetired()
-        && !stream.isOnLastResort()
-        && stream.isBehindSlowMessage();
+    return isDisplaced() && !isRetired() && !stream.isOnLastResort() && isBehindSlowMessage();
+  }
+
+  /** See {@link Transport.Stream#isBehindSlowMessage}. */
+  boolean isBehindSlowMessage() {
+    return stream.isBehindSlowMessage();
   }
 
   /** Gives up a silent TCP connection, but keeps the session on it until a new one is open. */
@@ -170,6 +169,11 @@ public final class Connection implements Transport.Listener<ServerMessage> {
   /** Returns whether the server keeps the changes for the watches that a batch announces. */
   public boolean keepsStartingWatches() {
     return welcome.getKeepsStartingWatches();
+  }
+
+  /** Returns whether a second relayed connection takes no other client's place at the servers. */
+  boolean exemptsRelayedConnections() {
+    return welcome.getExemptsRelayedConnections();
   }
 
   public int featureLevel() {
@@ -232,8 +236,8 @@ public final class Connection implements Transport.Listener<ServerMessage> {
 
   /** Returns whether the server, and not a pause or overload of this process, caused a timeout. */
   boolean isSilentFor(long nanos, long now) {
-    allowedNanos = stream.isBehindSlowMessage() ? SLOW_LINK_FACTOR * nanos : nanos;
-    return silentNanos(now) > allowedNanos && stream.hasPolledSince(receivedNanos + allowedNanos);
+    allowedNanos = nanos;
+    return silentNanos(now) > nanos && stream.hasPolledSince(receivedNanos + nanos);
   }
 
   /** Returns how long until the silence reaches its timeout or a multiple of {@code step}. */

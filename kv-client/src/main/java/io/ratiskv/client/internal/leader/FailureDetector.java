@@ -51,8 +51,10 @@ final class FailureDetector {
   /**
    * Returns whether a Welcome is overdue. A new leader is busy with all its clients, and each that
    * gave up would add a handshake. So the timeout is longer if there is a sign of life.
+   *
+   * @param hasStandbys whether the client keeps standby connections to other members
    */
-  boolean hasTimedOut(Connection attempt, boolean isAnnounced, long now) {
+  boolean hasTimedOut(Connection attempt, boolean hasStandbys, boolean isAnnounced, long now) {
     int extensions = finder.timeouts();
     if (probes.isConnected(attempt.endpoint())) {
       extensions += isAnnounced ? Tuning.MAX_EXTENSIONS : 1;
@@ -60,6 +62,9 @@ final class FailureDetector {
         recheckOnce(attempt.silentNanos(now), now);
       }
     } else if (attempt.isHandshaking() && finder.maySucceedLeader(attempt.endpoint())) {
+      extensions += Tuning.MAX_EXTENSIONS;
+    } else if (attempt.isBehindSlowMessage() && hasStandbys) {
+      // The link is only slow. If the server has failed too, the others announce its successor.
       extensions += Tuning.MAX_EXTENSIONS;
     }
     return attempt.isSilentFor(tuning.timeoutNanos(extensions), now);
@@ -76,8 +81,9 @@ final class FailureDetector {
     recheckOnce(silent, now);
     boolean mayWait = mayAwaitAnnouncement(leader, deadlineNanos, now);
     long allowed = silence;
-    if (mayWait && !leader.hasResponded()) {
-      // A new leader is busy with all its clients, and this connection has just worked.
+    if (mayWait && (!leader.hasResponded() || leader.isBehindSlowMessage())) {
+      // A new leader is busy with all its clients, or the link with a message. Both have just
+      // worked.
       allowed = tuning.timeoutNanos(1);
     } else if (mayWait && leader.isRetired()) {
       allowed += silence / 2;

@@ -229,8 +229,9 @@ public final class LeaderConnection {
     by.setReady(welcome);
     by.carrySession();
     Connection former = last;
-    if (former != null && !former.leader().equals(by.leader())) {
-      plan.failedOver(now);
+    boolean isFailover = former != null && !former.leader().equals(by.leader());
+    if (isFailover || !by.exemptsRelayedConnections()) {
+      plan.shareConnection(now);
     }
     last = by;
     newest = welcome.getLeader();
@@ -389,7 +390,8 @@ public final class LeaderConnection {
             connection, hasLease && !present.endpoint().isRelay(), deadlineNanos, now);
       }
       checkLeader(connection, deadlineNanos, now);
-    } else if (connection != null && detector.hasTimedOut(connection, isAnnounced, now)) {
+    } else if (connection != null
+        && detector.hasTimedOut(connection, plan.hasStandbysBeside(connection), isAnnounced, now)) {
       finder.timedOut(connection.endpoint(), now);
       if (probes.isRechecking() && !probes.hasResponse(any -> true)) {
         probes.abandon(any -> true, now);

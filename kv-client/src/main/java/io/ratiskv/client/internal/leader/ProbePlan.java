@@ -39,14 +39,23 @@ final class ProbePlan {
     neededNanos = hasLeaseOrWatch ? now : neededNanos;
   }
 
-  /** Lets relayed watches resume without a handshake, which would delay other clients' renewals. */
-  void failedOver(long now) {
+  /** Returns whether standbys are kept at other servers. Behind a load balancer, none are. */
+  boolean hasStandbysBeside(Connection session) {
+    return needsStandbys && guard.isMember(session.endpoint());
+  }
+
+  /**
+   * Keeps relayed watches on the session's connection. After a failover, their handshakes would
+   * delay other clients' renewals. They stay there as long as the servers would count a second
+   * connection against their limit.
+   */
+  void shareConnection(long now) {
     transport.separateRelayed(false);
     separateNanos = now + ThreadLocalRandom.current().nextLong(FAILOVER_NANOS, 2 * FAILOVER_NANOS);
   }
 
   void withLeader(Connection session, Route route, long now) {
-    if (separateNanos != null && now - separateNanos >= 0) {
+    if (separateNanos != null && now - separateNanos >= 0 && session.exemptsRelayedConnections()) {
       separateNanos = null;
       transport.separateRelayed(true);
     }
