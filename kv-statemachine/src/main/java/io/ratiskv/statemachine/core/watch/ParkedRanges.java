@@ -9,6 +9,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
@@ -20,14 +21,26 @@ final class ParkedRanges {
   /** The heap usage at which a batch is full. It comes on top of the limit for all ranges. */
   private static final long BATCH_BYTES = 1 << 20;
 
-  /** What a range lacks of the batch: how many changes, and the heap that they would take in it. */
-  private record Missing(RangeHistory range, int first, int count, long bytes) {}
+  /** A change, with the heap that all ranges used when it arrived. */
+  private record Deferred(Arrival arrival, long usedBytes) {
+    Bytes key() {
+      return arrival.change.key();
+    }
+  }
+
+  /**
+   * The changes of the batch that a range lacks.
+   *
+   * @param bytes what they add to {@link RangeHistory#bytes}
+   * @param usedBytes the highest of their {@link Deferred#usedBytes}
+   */
+  private record Missing(RangeHistory range, int first, int count, long bytes, long usedBytes) {}
 
   /** For each range, the index in {@link #batch} of the first change that it has not seen. */
   private final Map<RangeHistory, Integer> ranges = new LinkedHashMap<>();
 
   private final RangeIndex<RangeHistory> index = new RangeIndex<>();
-  private final List<Arrival> batch = new ArrayList<>();
+  private final List<Deferred> batch = new ArrayList<>();
   private long bytes;
 
   /** Parks a range that has all changes so far. */
@@ -42,9 +55,9 @@ final class ParkedRanges {
     if (first == null) {
       return false;
     }
-    for (Arrival arrival : batch.subList(first, batch.size())) {
-      if (range.key.range().contains(arrival.change.key())) {
-        range.add(arrival);
+    for (Deferred change : batch.subList(first, batch.size())) {
+      if (range.key.range().contains(change.key())) {
+        range.add(change.arrival);
       }
     }
     remove(range);
@@ -61,10 +74,10 @@ final class ParkedRanges {
     }
   }
 
-  /** Keeps a change if a parked range may contain it. */
-  void add(Arrival arrival) {
+  /** Keeps a change if a parked range may contain it, given the heap that all ranges use. */
+  void add(Arrival arrival, long usedBytes) {
     if (!ranges.isEmpty() && index.hasCandidate(arrival.change.key())) {
-      batch.add(arrival);
+      batch.add(new Deferred(arrival, usedBytes));
       bytes += arrival.change.heapBytes();
     }
   }
@@ -74,15 +87,16 @@ final class ParkedRanges {
   }
 
   /**
-   * Brings the ranges up to date. If the heap is too short for that, those that lack the most get
-   * nothing.
+   * Brings the ranges up to date. If memory is short, those that lack the most are given up
+   * instead. It is short if the changes do not fit now, or would have exceeded the limit on their
+   * arrival.
    *
-   * @param freeBytes the heap that the ranges may add without a further check
-   * @param maxBytes otherwise, the limit on the sum of what each range's {@link RangeHistory#bytes}
-   *     gains
-   * @return the ranges that now have a gap, which the caller must give up
+   * @param limit the limit for the ranges of closed watches, in bytes
+   * @param freeBytes the heap that is left for all ranges
+   * @param giveUp must {@link #remove} a range, because it has a gap
+   * @return whether memory was short
    */
-  List<RangeHistory> deliver(long freeBytes, long maxBytes) {
+  boolean deliver(long limit, long freeBytes, Consumer<RangeHistory> giveUp) {
     SortedBatch sorted = new SortedBatch();
     List<Missing> all =
         ranges.entrySet().stream()
@@ -90,20 +104,20 @@ final class ParkedRanges {
             .filter(missing -> missing.count > 0)
             .sorted(Comparator.comparingLong(Missing::bytes))
             .toList();
-    boolean isFree =
-        all.stream().mapToLong(Missing::count).sum() * RangeHistory.ITEM_BYTES <= freeBytes;
-    List<RangeHistory> incomplete = new ArrayList<>();
+    long added = all.stream().mapToLong(Missing::count).sum() * RangeHistory.ITEM_BYTES;
+    boolean isShort =
+        all.stream().anyMatch(missing -> added > Math.min(freeBytes, limit - missing.usedBytes));
     long sum = 0;
     for (Missing missing : all) {
       sum += missing.bytes;
-      if (isFree || sum <= maxBytes) {
-        sorted.addTo(missing.range, missing.first);
+      if (isShort && sum > limit) {
+        giveUp.accept(missing.range);
       } else {
-        incomplete.add(missing.range);
+        sorted.addTo(missing.range, missing.first);
       }
     }
     startBatch();
-    return incomplete;
+    return isShort;
   }
 
   private void startBatch() {
@@ -112,40 +126,46 @@ final class ParkedRanges {
     ranges.replaceAll((range, first) -> 0);
   }
 
-  /** The batch in the order of its keys, so that a range's changes are found without a search. */
+  /** The batch in the order of its keys, so that each range's changes are adjacent. */
   private final class SortedBatch {
     private final int[] indices =
         IntStream.range(0, batch.size())
             .boxed()
-            .sorted(Comparator.comparing(i -> batch.get(i).change.key()))
+            .sorted(Comparator.comparing(i -> batch.get(i).key()))
             .mapToInt(Integer::intValue)
             .toArray();
 
     private final long[] withPrevious = sizes(true);
     private final long[] withoutPrevious = sizes(false);
+    private final long[] used =
+        Arrays.stream(indices).mapToLong(i -> batch.get(i).usedBytes).toArray();
 
     private long[] sizes(boolean hasPrevious) {
-      return Arrays.stream(indices).mapToLong(i -> batch.get(i).bytes(hasPrevious)).toArray();
+      return Arrays.stream(indices)
+          .mapToLong(i -> batch.get(i).arrival.bytes(hasPrevious))
+          .toArray();
     }
 
     Missing missing(RangeHistory range, int first) {
       long[] sizes = range.key.withPrevious() ? withPrevious : withoutPrevious;
       int count = 0;
       long sum = 0;
+      long usedBytes = 0;
       for (int i = rank(range.key.range().from()), end = end(range.key.range()); i < end; i++) {
         if (indices[i] >= first) {
           count++;
           sum += sizes[i];
+          usedBytes = Math.max(usedBytes, used[i]);
         }
       }
-      return new Missing(range, first, count, sum);
+      return new Missing(range, first, count, sum, usedBytes);
     }
 
     void addTo(RangeHistory range, int first) {
       Arrays.stream(indices, rank(range.key.range().from()), end(range.key.range()))
           .filter(i -> i >= first)
           .sorted()
-          .forEach(i -> range.add(batch.get(i)));
+          .forEach(i -> range.add(batch.get(i).arrival));
     }
 
     private int end(KeyRange range) {
@@ -158,7 +178,7 @@ final class ParkedRanges {
       int high = indices.length;
       while (low < high) {
         int middle = low + (high - low) / 2;
-        if (batch.get(indices[middle]).change.key().compareTo(key) < 0) {
+        if (batch.get(indices[middle]).key().compareTo(key) < 0) {
           low = middle + 1;
         } else {
           high = middle;

@@ -219,7 +219,7 @@ public final class WatchedRanges {
   }
 
   private void add(Arrival arrival, Set<RangeHistory> changed, long maxBytes) {
-    parked.add(arrival);
+    parked.add(arrival, usage.bytes);
     List<RangeHistory> candidates = index.candidates(arrival.change.key());
     int closed = 0;
     for (RangeHistory range : candidates) {
@@ -245,8 +245,9 @@ public final class WatchedRanges {
 
   private void deliverParked(long maxBytes) {
     long limit = lingeringLimit(maxBytes);
-    parked.deliver(Math.min(limit, maxBytes) - usage.bytes, limit).forEach(this::stopLingering);
-    shrinkLingeringTo(limit);
+    if (parked.deliver(limit, maxBytes - usage.bytes, this::stopLingering)) {
+      shrinkLingeringTo(limit);
+    }
     shrinkTo(maxBytes);
   }
 

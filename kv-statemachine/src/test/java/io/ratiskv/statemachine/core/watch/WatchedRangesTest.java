@@ -282,6 +282,22 @@ class WatchedRangesTest {
   }
 
   @Test
+  void parkedRangesKeepWhatArrivedBeforeAnotherWatchFellBehind() {
+    IntStream.range(100, 200).forEach(i -> linger("log/" + i, "log/" + (i + 200), i));
+    long before = replica.state().version();
+    client.send(put("log/200", "parks the ranges"));
+    client.send(put("log/200", "x".repeat(900_000)));
+    WatchCursor slow = open("other");
+    writeMebibytes("other", 20, 48 << 20);
+
+    writeMebibytes("log/z", 2, 48 << 20);
+
+    assertThat(drain(slow)).isEqualTo(20);
+    assertThat(IntStream.range(100, 200))
+        .allMatch(i -> drain(resume("log/" + i, "log/" + (i + 200), before)) == 2);
+  }
+
+  @Test
   void aClosedRangeThatHasMissedABatchDoesNotResume() {
     IntStream.range(1000, 5000).forEach(offset -> linger("log/" + offset, "log0", offset));
     long before = replica.state().version();
