@@ -35,7 +35,7 @@ enum ConditionForecast {
     };
   }
 
-  private static ConditionForecast of(boolean holds) {
+  static ConditionForecast of(boolean holds) {
     return holds ? HOLD : FAIL;
   }
 

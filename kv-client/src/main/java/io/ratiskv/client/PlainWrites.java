@@ -2,7 +2,6 @@ package io.ratiskv.client;
 
 import static java.util.Objects.requireNonNull;
 
-import io.ratiskv.client.CallListener.Kind;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
 import java.util.ArrayList;
@@ -10,6 +9,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -20,14 +20,22 @@ import org.jspecify.annotations.Nullable;
  * value. Not thread-safe.
  *
  * <p>Only writes that were applied count. A write that repeats one is rejected, if it has no
- * conditions or they hold. If the function's reads do not show that, the servers are asked.
+ * conditions or they hold. If the function's reads do not show that, the write is sent without the
+ * operations that would repeat, so that the servers decide atomically.
  */
 final class PlainWrites {
   /** The outcome of a plain write. Thread-safe. */
   static final class Sent {
-    /** Null if the write was not executed, or is conditional and has no response yet. */
+    /** Null if the write was not executed. Until the response arrives, what is expected. */
     private volatile @Nullable Boolean conditionsHeld;
 
+    /**
+     * The error for each branch that is withheld because it would repeat a write, by whether it
+     * runs if the conditions hold. Used only by the function's thread.
+     */
+    private final Map<Boolean, Supplier<RuntimeException>> withheld = new HashMap<>();
+
+    /** 0 until the response arrives. */
     private volatile long version;
 
     void executed(boolean held, long at) {
@@ -38,6 +46,31 @@ final class PlainWrites {
     void ended(@Nullable Throwable failure) {
       if (failure instanceof KvException e && e.outcome() == Outcome.NOT_APPLIED) {
         conditionsHeld = null;
+      }
+    }
+
+    /** Returns whether the caller must await the response, and then call {@link #checkBranch}. */
+    boolean withholds() {
+      return !withheld.isEmpty();
+    }
+
+    /** Returns a conditional write without the branches that are withheld. */
+    Operation toSend(Operation write) {
+      Transaction.Builder parts = write.getTransaction().toBuilder();
+      if (withheld.containsKey(true)) {
+        parts.clearThen();
+      }
+      if (withheld.containsKey(false)) {
+        parts.clearOtherwise();
+      }
+      return write.toBuilder().setTransaction(parts).build();
+    }
+
+    /** Throws, and fails the attempt, if the servers have chosen a withheld branch. */
+    void checkBranch() {
+      Supplier<RuntimeException> error = withheld.get(conditionsHeld);
+      if (error != null) {
+        throw error.get();
       }
     }
   }
@@ -54,7 +87,11 @@ final class PlainWrites {
       Sent sent, boolean inThen, boolean inOtherwise, long readVersion, int hash) {
     boolean isApplied() {
       Boolean held = sent.conditionsHeld;
-      return held != null && (held ? inThen : inOtherwise);
+      return held != null && changesIf(held);
+    }
+
+    boolean changesIf(boolean conditionsHold) {
+      return conditionsHold ? inThen : inOtherwise;
     }
   }
 
@@ -67,13 +104,8 @@ final class PlainWrites {
   /** The scans to which this attempt has added a key. */
   private final Map<List<ByteString>, Overwrite> extended = new HashMap<>();
 
-  private final TxDeadline deadline;
   private @Nullable Tx tx;
   private @Nullable ReadSet reads;
-
-  PlainWrites(TxDeadline deadline) {
-    this.deadline = deadline;
-  }
 
   void startAttempt(Tx newTx, ReadSet newReads) {
     current.forEach(this::remember);
@@ -110,12 +142,10 @@ final class PlainWrites {
     ReadSet seen = requireNonNull(reads);
     Sent sent = new Sent();
     boolean isConditional = !isMapUpdate && parts.getWhenCount() > 0;
-    if (!isConditional) {
-      // The function need not wait for the response.
-      sent.conditionsHeld = true;
-    }
     ConditionForecast forecast =
         isConditional ? ConditionForecast.of(parts.getWhenList(), seen) : ConditionForecast.HOLD;
+    // The function need not wait for the response.
+    sent.conditionsHeld = forecast != ConditionForecast.FAIL;
     Map<ByteString, Overwrite> writes = new LinkedHashMap<>();
     for (ByteString key :
         Stream.concat(then.keySet().stream(), otherwise.keySet().stream()).toList()) {
@@ -128,12 +158,8 @@ final class PlainWrites {
               otherwise.containsKey(key),
               seen.version(),
               operations.hashCode());
-      String history = isConditional && restores(key, operations) ? null : historyOf(key);
-      if (history != null) {
-        forecast = forecast == ConditionForecast.UNKNOWN ? ask(parts, key, history) : forecast;
-        if (forecast == ConditionForecast.HOLD ? write.inThen : write.inOtherwise) {
-          throw reject(key, history, null);
-        }
+      if (!isConditional || !restores(key, operations)) {
+        checkRepeat(key, write, forecast);
       }
       writes.put(key, write);
     }
@@ -171,7 +197,7 @@ final class PlainWrites {
   private boolean restores(ByteString key, List<Operation> operations) {
     Overwrite last = applied(List.of(key));
     long version = requireNonNull(reads).versionOf(key);
-    if (last == null || version == last.sent.version) {
+    if (last == null || last.sent.version == 0 || version == last.sent.version) {
       return false;
     }
     boolean accumulates =
@@ -181,17 +207,17 @@ final class PlainWrites {
     return version == 0 || (!accumulates && operations.hashCode() == last.hash);
   }
 
-  /** Has the servers evaluate a write's conditions. Without their response, it is rejected. */
-  private ConditionForecast ask(Transaction write, ByteString key, String history) {
-    Transaction conditions = Transaction.newBuilder().addAllWhen(write.getWhenList()).build();
-    long epoch = requireNonNull(reads).epoch();
-    try {
-      WriteCalls writes = deadline.calls().direct().writes();
-      return writes.commitInEpoch(Kind.TRANSACTION, conditions, epoch, () -> {}) == null
-          ? ConditionForecast.HOLD
-          : ConditionForecast.FAIL;
-    } catch (KvException e) {
-      throw reject(key, history, e);
+  private void checkRepeat(ByteString key, Overwrite write, ConditionForecast forecast) {
+    String history = historyOf(key);
+    if (history == null) {
+      return;
+    }
+    for (boolean holds : List.of(true, false)) {
+      if (write.changesIf(holds) && forecast == ConditionForecast.UNKNOWN) {
+        write.sent.withheld.putIfAbsent(holds, () -> reject(key, history));
+      } else if (write.changesIf(holds) && forecast == ConditionForecast.of(holds)) {
+        throw reject(key, history);
+      }
     }
   }
 
@@ -231,7 +257,7 @@ final class PlainWrites {
   }
 
   /** Fails the attempt, and returns the exception to throw. */
-  private RuntimeException reject(ByteString key, String history, @Nullable KvException cause) {
+  private RuntimeException reject(ByteString key, String history) {
     KeyRange scan = requireNonNull(reads).scanOf(key);
     String message =
         ("the function of transact conflicts with itself: it has read %s, and writes %s outside the"
@@ -240,6 +266,6 @@ final class PlainWrites {
                 scan == null ? TxConflict.describe(key) : TxConflict.describe(scan),
                 TxConflict.describe(key),
                 history);
-    return requireNonNull(tx).fail(new IllegalStateException(message, cause));
+    return requireNonNull(tx).fail(new IllegalStateException(message));
   }
 }

@@ -59,7 +59,7 @@ final class TxRunner {
         throw new IllegalStateException("transactions cannot be nested; pass the Tx on instead");
       }
     }
-    runner.plainWrites = new PlainWrites(deadline);
+    runner.plainWrites = new PlainWrites();
     CallReport report = calls.startTransactReport();
     End end = End.NOT_APPLIED;
     try {

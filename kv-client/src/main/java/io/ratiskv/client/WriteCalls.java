@@ -215,8 +215,12 @@ final class WriteCalls {
       throw new LimitExceededException(LimitMessages.REQUEST, call.bytes(), Limits.MAX_BATCH_BYTES);
     }
     TxRunner transaction = calls.running().get(Thread.currentThread());
-    return new Write(
-        call, transaction == null ? null : transaction.beforePlainWrite(operation, isMapUpdate));
+    var sent = transaction == null ? null : transaction.beforePlainWrite(operation, isMapUpdate);
+    if (sent != null && sent.withholds()) {
+      // This thread waits for the response, and may be the callback executor's only one.
+      call = new PendingWrite(sent.toSend(operation), timeoutNanos, /* direct= */ true);
+    }
+    return new Write(call, sent);
   }
 
   private <R> KvFuture<R> submit(Kind kind, Write write, Function<BatchResponse, R> result) {
@@ -234,6 +238,10 @@ final class WriteCalls {
               return result.apply(response);
             });
     var unused = future.whenComplete((value, failure) -> sent.ended(failure));
+    if (sent.withholds()) {
+      var unusedResult = future.await();
+      sent.checkBranch();
+    }
     return future;
   }
 

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -175,6 +178,46 @@ class PlainWritesTest {
           }
         });
     assertThat(kv.get("stock").valueAsString()).isEqualTo("19");
+  }
+
+  @Test
+  void anAsynchronousWriteCountsBeforeItsFutureHasCompleted() throws Exception {
+    kv.put("stock", "20");
+    ExecutorService callbacks = Executors.newSingleThreadExecutor();
+    try (KvClient busy =
+        KvClient.builder().endpoints(cluster.endpoints()).callbackExecutor(callbacks).build()) {
+      Transaction sale = new Transaction().when("closed", If.absent()).increment("stock", -1);
+      Function<Tx, GetResult> slip =
+          tx -> {
+            GetResult stock = tx.get("stock");
+            var unused = busy.async().commit(sale);
+            tx.put("result", "");
+            return stock;
+          };
+
+      assertThatThrownBy(callbacks.submit(() -> busy.transact(slip))::get)
+          .hasCauseInstanceOf(IllegalStateException.class);
+    } finally {
+      callbacks.shutdown();
+    }
+    assertThat(kv.get("stock").valueAsString()).isEqualTo("19");
+  }
+
+  @Test
+  void theOtherBranchOfARepeatedWriteIsExecutedAndReported() {
+    Transaction once =
+        new Transaction()
+            .when("done", If.absent())
+            .put("done", "")
+            .increment("stock", 5)
+            .otherwise()
+            .increment("skipped", 1);
+    run(
+        tx -> {
+          tx.get("stock");
+          assertThat(kv.commit(once).applied()).isEqualTo(attempts == 1);
+        });
+    assertThat(kv.get("skipped").valueAsString()).isEqualTo("1");
   }
 
   private void assertRejected(Consumer<Tx> slip) {
