@@ -114,8 +114,11 @@ final class Supervisor implements AutoCloseable {
     } catch (OutOfMemoryError e) {
       checkOpen();
       // No server runs now. If the failure was final, the next start fails in the same way.
-      boolean unused = fit.awaitRestart(RESTART_DELAY);
-      return true;
+      if (fit.awaitRestart(RESTART_DELAY)) {
+        return true;
+      }
+      announce(doesNotFit(new MemberFailure(id, e.toString(), e, true)));
+      return false;
     }
   }
 

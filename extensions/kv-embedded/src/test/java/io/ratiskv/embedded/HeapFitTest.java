@@ -3,7 +3,6 @@ package io.ratiskv.embedded;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
-import java.lang.ref.Reference;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -41,12 +40,11 @@ class HeapFitTest {
 
   @Test
   void dataForWhichTheApplicationLeavesNoRoomIsNotLoadedAgain() throws InterruptedException {
-    byte[] application = new byte[16 << 20];
-    fit.dataBytes = (Runtime.getRuntime().maxMemory() - application.length) / 2;
+    // It would fit if the tests used less than a mebibyte of heap.
+    fit.dataBytes = (Runtime.getRuntime().maxMemory() - (9 << 20)) / 2;
 
     assertThat(fit.ended(new OutOfMemoryError())).isTrue();
     assertThat(fit.awaitRestart(Duration.ZERO)).isFalse();
-    Reference.reachabilityFence(application);
   }
 
   @Test

@@ -44,7 +44,7 @@ final class InterruptedClose {
       // The applying thread does this, unless it has died.
       division.getStateMachine().close();
     }
-    if (division.getInfo().getLifeCycleState() == LifeCycle.State.CLOSED) {
+    if (division.getInfo().getLifeCycleState().isClosingOrClosed()) {
       // Ratis swallows an error in the first step, and skips the second after an earlier one.
       storage.close();
       server.getServerRpc().close();
