@@ -73,7 +73,7 @@ class StandbyTest implements Connection.Owner {
     assertThat(session.isAbandoned()).as("the watch keeps its connection").isFalse();
 
     next.fallBehindSlowMessage();
-    after(5);
+    after(9);
     assertThat(next.isCancelled()).isFalse();
     after(2);
     assertThat(next.isAbandoned()).isTrue();
@@ -93,18 +93,20 @@ class StandbyTest implements Connection.Owner {
   }
 
   @Test
-  void aSlowMessageDelaysTheEndOfASilentSessionToFourSecondsAtMost() {
+  void behindASlowMessageASilentSessionGetsFourSecondsEvenNearADeadline() {
     start();
     respond();
     hasWatch = true;
     session.seeSlowMessage();
     after(30);
     answer(after(1));
-    assertThat(after(2.9)).isEmpty();
+    deadline = now + TimeUnit.SECONDS.toNanos(4);
+    after(2.9);
+    assertThat(session.isCancelled()).isFalse();
 
     after(0.2);
 
-    assertThat(session.isOnRetiredConnection()).isTrue();
+    assertThat(session.isAbandoned()).isTrue();
   }
 
   @Test

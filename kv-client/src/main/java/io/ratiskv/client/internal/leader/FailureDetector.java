@@ -55,6 +55,11 @@ final class FailureDetector {
    * @param hasStandbys whether the client keeps standby connections to other members
    */
   boolean hasTimedOut(Connection attempt, boolean hasStandbys, boolean isAnnounced, long now) {
+    if (hasStandbys && attempt.isBehindSlowMessage()) {
+      // Each of three round trips waits in the link's queue. If the server has failed meanwhile,
+      // the others announce its successor.
+      return attempt.isSilentFor(tuning.stallNanos(), now);
+    }
     int extensions = finder.timeouts();
     if (probes.isConnected(attempt.endpoint())) {
       extensions += isAnnounced ? Tuning.MAX_EXTENSIONS : 1;
@@ -62,9 +67,6 @@ final class FailureDetector {
         recheckOnce(attempt.silentNanos(now), now);
       }
     } else if (attempt.isHandshaking() && finder.maySucceedLeader(attempt.endpoint())) {
-      extensions += Tuning.MAX_EXTENSIONS;
-    } else if (attempt.isBehindSlowMessage() && hasStandbys) {
-      // The link is only slow. If the server has failed too, the others announce its successor.
       extensions += Tuning.MAX_EXTENSIONS;
     }
     return attempt.isSilentFor(tuning.timeoutNanos(extensions), now);
@@ -81,9 +83,11 @@ final class FailureDetector {
     recheckOnce(silent, now);
     boolean mayWait = mayAwaitAnnouncement(leader, deadlineNanos, now);
     long allowed = silence;
-    if (mayWait && (!leader.hasResponded() || leader.isBehindSlowMessage())) {
-      // A new leader is busy with all its clients, or the link with a message. Both have just
-      // worked.
+    if (leader.isBehindSlowMessage() && hasAnnouncer(leader)) {
+      // Even near a deadline, because a new connection would wait in the same queue.
+      allowed = tuning.timeoutNanos(1);
+    } else if (mayWait && !leader.hasResponded()) {
+      // A new leader is busy with all its clients, and this connection has just worked.
       allowed = tuning.timeoutNanos(1);
     } else if (mayWait && leader.isRetired()) {
       allowed += silence / 2;
