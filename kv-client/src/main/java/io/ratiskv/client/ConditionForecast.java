@@ -35,7 +35,7 @@ enum ConditionForecast {
     };
   }
 
-  static ConditionForecast of(boolean holds) {
+  private static ConditionForecast of(boolean holds) {
     return holds ? HOLD : FAIL;
   }
 

@@ -19,21 +19,22 @@ import org.jspecify.annotations.Nullable;
  * call instead of its {@link Tx}. Doing so once is legitimate, for example to create a default
  * value. Not thread-safe.
  *
- * <p>Only writes that were applied count. A write that repeats one is rejected, if it has no
- * conditions or they hold. If the function's reads do not show that, the write is sent without the
- * operations that would repeat, so that the servers decide atomically.
+ * <p>Only writes count that were applied, or may be and have no response yet. A write that repeats
+ * one is rejected, if it has no conditions or they hold. If the function's reads do not show that,
+ * the write is sent with an empty first branch, so that the servers decide atomically. The other
+ * branch counts only if the reads show that it runs.
  */
 final class PlainWrites {
-  /** The outcome of a plain write. Thread-safe. */
+  /** The outcome of a plain write. Any thread may record it. */
   static final class Sent {
     /** Null if the write was not executed. Until the response arrives, what is expected. */
     private volatile @Nullable Boolean conditionsHeld;
 
     /**
-     * The error for each branch that is withheld because it would repeat a write, by whether it
-     * runs if the conditions hold. Used only by the function's thread.
+     * Fails the attempt, and returns the error. Null unless the first branch is withheld because it
+     * would repeat a write. Used only by the function's thread.
      */
-    private final Map<Boolean, Supplier<RuntimeException>> withheld = new HashMap<>();
+    private @Nullable Supplier<RuntimeException> reject;
 
     /** 0 until the response arrives. */
     private volatile long version;
@@ -49,28 +50,30 @@ final class PlainWrites {
       }
     }
 
-    /** Returns whether the caller must await the response, and then call {@link #checkBranch}. */
+    private boolean isSettled() {
+      return version != 0 || conditionsHeld == null;
+    }
+
+    /** Returns whether to send only the conditions and the other branch, and to {@link #await}. */
     boolean withholds() {
-      return !withheld.isEmpty();
+      return reject != null;
     }
 
-    /** Returns a conditional write without the branches that are withheld. */
-    Operation toSend(Operation write) {
-      Transaction.Builder parts = write.getTransaction().toBuilder();
-      if (withheld.containsKey(true)) {
-        parts.clearThen();
+    /** Waits for a write that {@link #withholds}. Fails the attempt if its conditions may hold. */
+    void await(KvFuture<?> response) {
+      try {
+        var unused = response.await();
+      } catch (KvException e) {
+        if (e.outcome() == Outcome.NOT_APPLIED) {
+          throw e;
+        }
+        // Its request ID could resolve as applied, although the withheld branch never ran.
+        RuntimeException error = requireNonNull(reject).get();
+        error.addSuppressed(e);
+        throw error;
       }
-      if (withheld.containsKey(false)) {
-        parts.clearOtherwise();
-      }
-      return write.toBuilder().setTransaction(parts).build();
-    }
-
-    /** Throws, and fails the attempt, if the servers have chosen a withheld branch. */
-    void checkBranch() {
-      Supplier<RuntimeException> error = withheld.get(conditionsHeld);
-      if (error != null) {
-        throw error.get();
+      if (Boolean.TRUE.equals(conditionsHeld)) {
+        throw requireNonNull(reject).get();
       }
     }
   }
@@ -79,7 +82,7 @@ final class PlainWrites {
    * A plain write to something that its attempt had read.
    *
    * @param inThen whether the write changes it if the conditions hold
-   * @param inOtherwise whether the write changes it if they fail
+   * @param inOtherwise whether the write changes it if they fail, and the reads show that they do
    * @param readVersion the store version of the attempt's reads
    * @param hash the hash code of the write's operations on the key
    */
@@ -87,22 +90,18 @@ final class PlainWrites {
       Sent sent, boolean inThen, boolean inOtherwise, long readVersion, int hash) {
     boolean isApplied() {
       Boolean held = sent.conditionsHeld;
-      return held != null && changesIf(held);
-    }
-
-    boolean changesIf(boolean conditionsHold) {
-      return conditionsHold ? inThen : inOtherwise;
+      return held != null && (held ? inThen : inOtherwise);
     }
   }
 
   /** The overwrites of the earlier attempts, by a list of one key or of a scan's two bounds. */
-  private final Map<List<ByteString>, Overwrite> earlier = new HashMap<>();
+  private final Map<List<ByteString>, List<Overwrite>> earlier = new HashMap<>();
 
   /** The overwrites of this attempt, which move to {@link #earlier} when the next one starts. */
-  private final Map<List<ByteString>, Overwrite> current = new HashMap<>();
+  private final Map<List<ByteString>, List<Overwrite>> current = new HashMap<>();
 
   /** The scans to which this attempt has added a key. */
-  private final Map<List<ByteString>, Overwrite> extended = new HashMap<>();
+  private final Map<List<ByteString>, List<Overwrite>> extended = new HashMap<>();
 
   private @Nullable Tx tx;
   private @Nullable ReadSet reads;
@@ -119,9 +118,9 @@ final class PlainWrites {
     reads = newReads;
   }
 
-  private void remember(List<ByteString> read, Overwrite write) {
-    if (write.isApplied()) {
-      earlier.put(read, write);
+  private void remember(List<ByteString> read, List<Overwrite> writes) {
+    if (writes.stream().anyMatch(Overwrite::isApplied)) {
+      earlier.put(read, writes);
     }
   }
 
@@ -155,7 +154,7 @@ final class PlainWrites {
           new Overwrite(
               sent,
               then.containsKey(key),
-              otherwise.containsKey(key),
+              otherwise.containsKey(key) && forecast == ConditionForecast.FAIL,
               seen.version(),
               operations.hashCode());
       if (!isConditional || !restores(key, operations)) {
@@ -212,12 +211,10 @@ final class PlainWrites {
     if (history == null) {
       return;
     }
-    for (boolean holds : List.of(true, false)) {
-      if (write.changesIf(holds) && forecast == ConditionForecast.UNKNOWN) {
-        write.sent.withheld.putIfAbsent(holds, () -> reject(key, history));
-      } else if (write.changesIf(holds) && forecast == ConditionForecast.of(holds)) {
-        throw reject(key, history);
-      }
+    if (forecast == ConditionForecast.UNKNOWN) {
+      write.sent.reject = write.inThen ? () -> reject(key, history) : write.sent.reject;
+    } else if (forecast == ConditionForecast.HOLD ? write.inThen : write.inOtherwise) {
+      throw reject(key, history);
     }
   }
 
@@ -238,22 +235,31 @@ final class PlainWrites {
   }
 
   private @Nullable Overwrite applied(List<ByteString> read) {
-    Overwrite write = earlier.get(read);
-    return write != null && write.isApplied() ? write : null;
+    return earlier.getOrDefault(read, List.of()).stream()
+        .filter(Overwrite::isApplied)
+        .findFirst()
+        .orElse(null);
   }
 
   private void record(ByteString key, Overwrite write) {
     ReadSet seen = requireNonNull(reads);
-    current.merge(List.of(key), write, PlainWrites::firstApplied);
+    add(current, List.of(key), write);
     KeyRange scan = seen.scanOf(key);
     if (scan != null) {
-      (seen.versionOf(key) == 0 ? extended : current)
-          .merge(List.of(scan.from(), scan.end()), write, PlainWrites::firstApplied);
+      add(seen.versionOf(key) == 0 ? extended : current, List.of(scan.from(), scan.end()), write);
     }
   }
 
-  private static Overwrite firstApplied(Overwrite first, Overwrite next) {
-    return first.isApplied() ? first : next;
+  /** Keeps the first write that was applied, and until that is known, all that may be the first. */
+  private static void add(
+      Map<List<ByteString>, List<Overwrite>> writes, List<ByteString> read, Overwrite write) {
+    List<Overwrite> candidates = writes.computeIfAbsent(read, unused -> new ArrayList<>());
+    Overwrite last = candidates.isEmpty() ? null : candidates.get(candidates.size() - 1);
+    if (last == null || !last.sent.isSettled()) {
+      candidates.add(write);
+    } else if (!last.isApplied()) {
+      candidates.set(candidates.size() - 1, write);
+    }
   }
 
   /** Fails the attempt, and returns the exception to throw. */

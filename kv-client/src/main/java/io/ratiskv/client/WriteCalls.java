@@ -217,8 +217,9 @@ final class WriteCalls {
     TxRunner transaction = calls.running().get(Thread.currentThread());
     var sent = transaction == null ? null : transaction.beforePlainWrite(operation, isMapUpdate);
     if (sent != null && sent.withholds()) {
+      Transaction rest = operation.getTransaction().toBuilder().clearThen().build();
       // This thread waits for the response, and may be the callback executor's only one.
-      call = new PendingWrite(sent.toSend(operation), timeoutNanos, /* direct= */ true);
+      call = new PendingWrite(operation(rest), timeoutNanos, /* direct= */ true);
     }
     return new Write(call, sent);
   }
@@ -239,8 +240,7 @@ final class WriteCalls {
             });
     var unused = future.whenComplete((value, failure) -> sent.ended(failure));
     if (sent.withholds()) {
-      var unusedResult = future.await();
-      sent.checkBranch();
+      sent.await(future);
     }
     return future;
   }

@@ -161,23 +161,49 @@ class PlainWritesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"blocking", "async", "otherwise"})
-  void aWriteThatAnUnreadKeyAllowsAgainIsAppliedOnce(String form) {
+  @ValueSource(booleans = {false, true})
+  void aWriteThatAnUnreadKeyAllowsAgainIsAppliedOnce(boolean isAsync) {
     kv.put("stock", "20");
-    Transaction sale =
-        form.equals("otherwise")
-            ? new Transaction().when("closed", If.exists()).otherwise().increment("stock", -1)
-            : new Transaction().when("closed", If.absent()).increment("stock", -1);
+    Transaction sale = new Transaction().when("closed", If.absent()).increment("stock", -1);
     assertRejected(
         tx -> {
           tx.get("stock");
-          if (form.equals("async")) {
+          if (isAsync) {
             var unused = kv.async().commit(sale);
           } else {
             kv.commit(sale);
           }
         });
     assertThat(kv.get("stock").valueAsString()).isEqualTo("19");
+  }
+
+  @Test
+  void aPendingWriteWhoseConditionFailsDoesNotHideTheNextWrite() {
+    kv.put("stock", "20");
+    Transaction refill = new Transaction().when("refill", If.exists()).put("stock", "1000");
+    assertRejected(
+        tx -> {
+          tx.get("stock");
+          var unused = kv.async().commit(refill);
+          kv.increment("stock", -1);
+        });
+    assertThat(kv.get("stock").valueAsString()).isEqualTo("19");
+  }
+
+  @Test
+  void aBranchThatDependsOnAnUnreadKeyDoesNotCountAgainstALaterWrite() {
+    Transaction create =
+        new Transaction().when("done", If.exists()).otherwise().put("state", "new");
+    run(
+        tx -> {
+          GetResult state = tx.get("state");
+          if (!state.found()) {
+            kv.commit(create);
+          } else if (state.valueAsString().equals("new")) {
+            kv.put("state", "ready");
+          }
+        });
+    assertThat(attempts).isEqualTo(3);
   }
 
   @Test
