@@ -48,6 +48,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 class WatchModelTest {
   private static final long NO_LIMIT = Long.MAX_VALUE / 2;
 
+  /**
+   * Closed watches have their own limit of 64 MiB. Up to this usage, it has room for one large
+   * write to all their ranges.
+   */
+  private static final long ROOM_FOR_CLOSED_BYTES = 32 << 20;
+
   @ParameterizedTest(name = "on disk: {0}")
   @ValueSource(booleans = {false, true})
   void everyWatchReceivesExactlyTheChangesOfItsRange(boolean isOnDisk) {
@@ -90,6 +96,9 @@ class WatchModelTest {
     private Map<Bytes, Long> versions = Map.of();
     private long millis;
     private long lease;
+
+    /** How many more writes may be larger than the history. */
+    private int largeWrites = Integer.MAX_VALUE;
 
     Run(RandomGenerator random, boolean isOnDisk, long maxBytes) throws IOException {
       this.maxBytes = maxBytes;
@@ -198,6 +207,9 @@ class WatchModelTest {
 
     /** Closes so many overlapping watches that their ranges are parked, and resumes them later. */
     private void closeAndResumeMany() {
+      dispatch();
+      boolean hasRoom = maxBytes == NO_LIMIT && watched.bytes() <= ROOM_FOR_CLOSED_BYTES;
+      largeWrites = hasRoom ? 1 : largeWrites;
       List<Watcher> crowd =
           IntStream.range(0, 20)
               .mapToObj(i -> new Watcher(range("a/" + i, "b/" + random.nextInt(9))))
@@ -215,10 +227,11 @@ class WatchModelTest {
         }
       }
       for (Watcher each : crowd) {
-        assertThat(each.open() || maxBytes < NO_LIMIT).as("a closed watch resumes").isTrue();
+        assertThat(each.open() || !hasRoom).as("a closed watch resumes").isTrue();
         each.read(maxBytes == NO_LIMIT ? 200 : 20);
         each.close();
       }
+      largeWrites = Integer.MAX_VALUE;
     }
 
     /** Starts again from a new snapshot. A crash loses the history. */
@@ -277,7 +290,9 @@ class WatchModelTest {
 
     private void write() {
       String prefix = List.of("a/", "b/", "c/").get(random.nextInt(3));
-      switch (random.nextInt(maxBytes == NO_LIMIT ? 0 : 3, 12)) {
+      int kind = random.nextInt(maxBytes == NO_LIMIT && largeWrites > 0 ? 0 : 3, 12);
+      largeWrites -= kind < 3 ? 1 : 0;
+      switch (kind) {
         case 0 -> {
           IntStream.range(0, 9).forEach(i -> send(putAll(prefix + i + "/", 1_000, 1)));
           compare();
