@@ -4,7 +4,9 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,19 +41,20 @@ final class PlainWrites {
     /** 0 until the response arrives. */
     private volatile long version;
 
+    /** Whether {@link #conditionsHeld} can no longer change. */
+    private volatile boolean isSettled;
+
     void executed(boolean held, long at) {
       version = at;
       conditionsHeld = held;
+      isSettled = true;
     }
 
     void ended(@Nullable Throwable failure) {
       if (failure instanceof KvException e && e.outcome() == Outcome.NOT_APPLIED) {
         conditionsHeld = null;
       }
-    }
-
-    private boolean isSettled() {
-      return version != 0 || conditionsHeld == null;
+      isSettled = true;
     }
 
     /** Returns whether to send only the conditions and the other branch, and to {@link #await}. */
@@ -95,13 +98,13 @@ final class PlainWrites {
   }
 
   /** The overwrites of the earlier attempts, by a list of one key or of a scan's two bounds. */
-  private final Map<List<ByteString>, List<Overwrite>> earlier = new HashMap<>();
+  private final Map<List<ByteString>, Deque<Overwrite>> earlier = new HashMap<>();
 
   /** The overwrites of this attempt, which move to {@link #earlier} when the next one starts. */
-  private final Map<List<ByteString>, List<Overwrite>> current = new HashMap<>();
+  private final Map<List<ByteString>, Deque<Overwrite>> current = new HashMap<>();
 
   /** The scans to which this attempt has added a key. */
-  private final Map<List<ByteString>, List<Overwrite>> extended = new HashMap<>();
+  private final Map<List<ByteString>, Deque<Overwrite>> extended = new HashMap<>();
 
   private @Nullable Tx tx;
   private @Nullable ReadSet reads;
@@ -118,7 +121,7 @@ final class PlainWrites {
     reads = newReads;
   }
 
-  private void remember(List<ByteString> read, List<Overwrite> writes) {
+  private void remember(List<ByteString> read, Deque<Overwrite> writes) {
     if (writes.stream().anyMatch(Overwrite::isApplied)) {
       earlier.put(read, writes);
     }
@@ -230,15 +233,15 @@ final class PlainWrites {
     Overwrite inRange = scan == null ? null : applied(List.of(scan.from(), scan.end()));
     // If the key has changed since that attempt, the function reacts to another writer.
     return inRange != null && version <= inRange.readVersion
-        ? "An earlier attempt has changed that range too, so this write is not sent"
+        ? "An earlier attempt has changed that range too, so this change is not made"
         : null;
   }
 
   private @Nullable Overwrite applied(List<ByteString> read) {
-    return earlier.getOrDefault(read, List.of()).stream()
-        .filter(Overwrite::isApplied)
-        .findFirst()
-        .orElse(null);
+    Deque<Overwrite> writes = earlier.get(read);
+    return writes == null
+        ? null
+        : writes.stream().filter(Overwrite::isApplied).findFirst().orElse(null);
   }
 
   private void record(ByteString key, Overwrite write) {
@@ -252,14 +255,15 @@ final class PlainWrites {
 
   /** Keeps the first write that was applied, and until that is known, all that may be the first. */
   private static void add(
-      Map<List<ByteString>, List<Overwrite>> writes, List<ByteString> read, Overwrite write) {
-    List<Overwrite> candidates = writes.computeIfAbsent(read, unused -> new ArrayList<>());
-    Overwrite last = candidates.isEmpty() ? null : candidates.get(candidates.size() - 1);
-    if (last == null || !last.sent.isSettled()) {
-      candidates.add(write);
-    } else if (!last.isApplied()) {
-      candidates.set(candidates.size() - 1, write);
+      Map<List<ByteString>, Deque<Overwrite>> writes, List<ByteString> read, Overwrite write) {
+    Deque<Overwrite> candidates = writes.computeIfAbsent(read, unused -> new ArrayDeque<>(1));
+    while (!candidates.isEmpty() && candidates.getFirst().sent.isSettled) {
+      if (candidates.getFirst().isApplied()) {
+        return;
+      }
+      candidates.removeFirst();
     }
+    candidates.addLast(write);
   }
 
   /** Fails the attempt, and returns the exception to throw. */

@@ -1,9 +1,13 @@
 package io.ratiskv.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.protocol.v1.Operation;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -244,6 +248,27 @@ class PlainWritesTest {
           assertThat(kv.commit(once).applied()).isEqualTo(attempts == 1);
         });
     assertThat(kv.get("skipped").valueAsString()).isEqualTo("1");
+  }
+
+  @Test
+  void anAttemptDoesNotKeepEveryWriteOfAPipeline() {
+    Operation put = OperationFactory.put("log".getBytes(UTF_8), new byte[0]);
+    run(
+        tx -> {
+          tx.get("log");
+          TxRunner attempt = kv.async().calls().running().get(Thread.currentThread());
+          PlainWrites.Sent first = attempt.beforePlainWrite(put, /* isMapUpdate= */ false);
+          var second = attempt.beforePlainWrite(put, /* isMapUpdate= */ false);
+          first.executed(/* held= */ true, 1);
+          var third = new WeakReference<>(attempt.beforePlainWrite(put, /* isMapUpdate= */ false));
+          second.executed(/* held= */ true, 2);
+          await()
+              .until(
+                  () -> {
+                    System.gc();
+                    return third.get() == null;
+                  });
+        });
   }
 
   private void assertRejected(Consumer<Tx> slip) {
