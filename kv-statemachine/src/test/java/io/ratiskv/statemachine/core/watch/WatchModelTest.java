@@ -52,7 +52,7 @@ class WatchModelTest {
    * Closed watches have their own limit of 64 MiB. Up to this usage, it has room for one large
    * write to all their ranges.
    */
-  private static final long ROOM_FOR_CLOSED_BYTES = 32 << 20;
+  private static final long ROOM_FOR_CLOSED_BYTES = 16 << 20;
 
   @ParameterizedTest(name = "on disk: {0}")
   @ValueSource(booleans = {false, true})
