@@ -2,6 +2,7 @@ package io.ratiskv.client;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
 import java.util.ArrayDeque;
@@ -11,6 +12,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CancellationException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -21,16 +23,19 @@ import org.jspecify.annotations.Nullable;
  * call instead of its {@link Tx}. Doing so once is legitimate, for example to create a default
  * value. Not thread-safe.
  *
- * <p>Only writes count that were applied, or may be and have no response yet. A write that repeats
- * one is rejected, if it has no conditions or they hold. If the function's reads do not show that,
- * the write is sent with an empty first branch, so that the servers decide atomically. The other
- * branch counts only if the reads show that it runs.
+ * <p>One branch of a write counts: the second if the function's reads show that a condition fails,
+ * and otherwise the first. It counts until it is known not to be applied. A write that repeats one
+ * is rejected. If that depends on its conditions, it is sent with an empty first branch, so that
+ * the servers decide atomically.
  */
 final class PlainWrites {
   /** The outcome of a plain write. Any thread may record it. */
   static final class Sent {
-    /** Null if the write was not executed. Until the response arrives, what is expected. */
-    private volatile @Nullable Boolean conditionsHeld;
+    /** Whether the branch that counts is the one for failed conditions. */
+    private final boolean isOtherwise;
+
+    /** Whether that branch is known not to be applied. */
+    private volatile boolean isSkipped;
 
     /**
      * Fails the attempt, and returns the error. Null unless the first branch is withheld because it
@@ -41,20 +46,27 @@ final class PlainWrites {
     /** 0 until the response arrives. */
     private volatile long version;
 
-    /** Whether {@link #conditionsHeld} can no longer change. */
+    /** Whether {@link #isSkipped} can no longer change. */
     private volatile boolean isSettled;
+
+    private Sent(boolean isOtherwise) {
+      this.isOtherwise = isOtherwise;
+    }
 
     void executed(boolean held, long at) {
       version = at;
-      conditionsHeld = held;
+      isSkipped = held == isOtherwise;
       isSettled = true;
     }
 
+    /** Records the end of the future. If the application has completed it, the write goes on. */
     void ended(@Nullable Throwable failure) {
       if (failure instanceof KvException e && e.outcome() == Outcome.NOT_APPLIED) {
-        conditionsHeld = null;
+        isSkipped = true;
       }
-      isSettled = true;
+      if (failure instanceof KvException || failure instanceof CancellationException) {
+        isSettled = true;
+      }
     }
 
     /** Returns whether to send only the conditions and the other branch, and to {@link #await}. */
@@ -75,7 +87,7 @@ final class PlainWrites {
         error.addSuppressed(e);
         throw error;
       }
-      if (Boolean.TRUE.equals(conditionsHeld)) {
+      if (!isSkipped) {
         throw requireNonNull(reject).get();
       }
     }
@@ -84,18 +96,10 @@ final class PlainWrites {
   /**
    * A plain write to something that its attempt had read.
    *
-   * @param inThen whether the write changes it if the conditions hold
-   * @param inOtherwise whether the write changes it if they fail, and the reads show that they do
    * @param readVersion the store version of the attempt's reads
    * @param hash the hash code of the write's operations on the key
    */
-  private record Overwrite(
-      Sent sent, boolean inThen, boolean inOtherwise, long readVersion, int hash) {
-    boolean isApplied() {
-      Boolean held = sent.conditionsHeld;
-      return held != null && (held ? inThen : inOtherwise);
-    }
-  }
+  private record Overwrite(Sent sent, long readVersion, int hash) {}
 
   /** The overwrites of the earlier attempts, by a list of one key or of a scan's two bounds. */
   private final Map<List<ByteString>, Deque<Overwrite>> earlier = new HashMap<>();
@@ -122,7 +126,7 @@ final class PlainWrites {
   }
 
   private void remember(List<ByteString> read, Deque<Overwrite> writes) {
-    if (writes.stream().anyMatch(Overwrite::isApplied)) {
+    if (firstApplied(writes) != null) {
       earlier.put(read, writes);
     }
   }
@@ -136,37 +140,48 @@ final class PlainWrites {
    */
   @Nullable Sent check(Operation operation, boolean isMapUpdate) {
     Transaction parts = operation.getTransaction();
-    var then = byReadKey(operation.hasTransaction() ? parts.getThenList() : List.of(operation));
-    var otherwise = byReadKey(parts.getOtherwiseList());
-    if (then.isEmpty() && otherwise.isEmpty()) {
+    boolean isOtherwise = parts.getWhenList().stream().anyMatch(this::isKnownToFail);
+    List<Operation> branch = isOtherwise ? parts.getOtherwiseList() : parts.getThenList();
+    var changes = byReadKey(operation.hasTransaction() ? branch : List.of(operation));
+    if (changes.isEmpty()) {
       return null;
     }
-    ReadSet seen = requireNonNull(reads);
-    Sent sent = new Sent();
+    Sent sent = new Sent(isOtherwise);
     boolean isConditional = !isMapUpdate && parts.getWhenCount() > 0;
-    ConditionForecast forecast =
-        isConditional ? ConditionForecast.of(parts.getWhenList(), seen) : ConditionForecast.HOLD;
-    // The function need not wait for the response.
-    sent.conditionsHeld = forecast != ConditionForecast.FAIL;
-    Map<ByteString, Overwrite> writes = new LinkedHashMap<>();
-    for (ByteString key :
-        Stream.concat(then.keySet().stream(), otherwise.keySet().stream()).toList()) {
-      List<Operation> operations = new ArrayList<>(then.getOrDefault(key, List.of()));
-      operations.addAll(otherwise.getOrDefault(key, List.of()));
-      Overwrite write =
-          new Overwrite(
-              sent,
-              then.containsKey(key),
-              otherwise.containsKey(key) && forecast == ConditionForecast.FAIL,
-              seen.version(),
-              operations.hashCode());
-      if (!isConditional || !restores(key, operations)) {
-        checkRepeat(key, write, forecast);
-      }
-      writes.put(key, write);
-    }
-    writes.forEach(this::record);
+    changes.forEach(
+        (key, operations) -> {
+          String history = isConditional && restores(key, operations) ? null : historyOf(key);
+          if (history == null) {
+            return;
+          }
+          if (!isConditional || isOtherwise) {
+            throw reject(key, history);
+          }
+          sent.reject = () -> reject(key, history);
+        });
+    long readVersion = requireNonNull(reads).version();
+    changes.forEach(
+        (key, operations) -> record(key, new Overwrite(sent, readVersion, operations.hashCode())));
     return sent;
+  }
+
+  /** Knowing more would reject working functions that write in the second branch. */
+  private boolean isKnownToFail(Condition condition) {
+    ReadSet seen = requireNonNull(reads);
+    long version = seen.versionOf(condition.getKey());
+    if (!seen.keys().contains(condition.getKey())) {
+      return condition.getKind() == Condition.Kind.VERSION_IS
+          && condition.getNumber() == 0
+          && version != 0;
+    }
+    Entry entry = seen.get(condition.getKey());
+    return switch (condition.getKind()) {
+      // A later version may be the current one.
+      case VERSION_IS -> condition.getNumber() < version;
+      case VERSION_IS_NOT -> condition.getNumber() == version;
+      case VALUE_IS -> entry == null || !entry.valueBytes().equals(condition.getValue());
+      default -> false;
+    };
   }
 
   /** Groups operations by the keys that they change, and that a get or a scan has covered. */
@@ -209,25 +224,13 @@ final class PlainWrites {
     return version == 0 || (!accumulates && operations.hashCode() == last.hash);
   }
 
-  private void checkRepeat(ByteString key, Overwrite write, ConditionForecast forecast) {
-    String history = historyOf(key);
-    if (history == null) {
-      return;
-    }
-    if (forecast == ConditionForecast.UNKNOWN) {
-      write.sent.reject = write.inThen ? () -> reject(key, history) : write.sent.reject;
-    } else if (forecast == ConditionForecast.HOLD ? write.inThen : write.inOtherwise) {
-      throw reject(key, history);
-    }
-  }
-
   /** Returns why a write to a key would be a repeat; null if it would be none. */
   private @Nullable String historyOf(ByteString key) {
     ReadSet seen = requireNonNull(reads);
     long version = seen.versionOf(key);
     // If the key is missing, nothing of the earlier write is left, so it may be created again.
     if (version != 0 && applied(List.of(key)) != null) {
-      return "That write was applied in an earlier attempt, and is not repeated";
+      return "That write was sent in an earlier attempt, and is not repeated";
     }
     KeyRange scan = seen.scanOf(key);
     Overwrite inRange = scan == null ? null : applied(List.of(scan.from(), scan.end()));
@@ -239,9 +242,15 @@ final class PlainWrites {
 
   private @Nullable Overwrite applied(List<ByteString> read) {
     Deque<Overwrite> writes = earlier.get(read);
-    return writes == null
-        ? null
-        : writes.stream().filter(Overwrite::isApplied).findFirst().orElse(null);
+    return writes == null ? null : firstApplied(writes);
+  }
+
+  /** Returns the first write that may be applied, and forgets those before it. */
+  private static @Nullable Overwrite firstApplied(Deque<Overwrite> writes) {
+    while (!writes.isEmpty() && writes.getFirst().sent.isSkipped) {
+      writes.removeFirst();
+    }
+    return writes.peekFirst();
   }
 
   private void record(ByteString key, Overwrite write) {
@@ -257,13 +266,11 @@ final class PlainWrites {
   private static void add(
       Map<List<ByteString>, Deque<Overwrite>> writes, List<ByteString> read, Overwrite write) {
     Deque<Overwrite> candidates = writes.computeIfAbsent(read, unused -> new ArrayDeque<>(1));
-    while (!candidates.isEmpty() && candidates.getFirst().sent.isSettled) {
-      if (candidates.getFirst().isApplied()) {
-        return;
-      }
-      candidates.removeFirst();
+    Overwrite first = firstApplied(candidates);
+    // The response may arrive meanwhile, so isSkipped is read again, and last.
+    if (first == null || !first.sent.isSettled || first.sent.isSkipped) {
+      candidates.addLast(write);
     }
-    candidates.addLast(write);
   }
 
   /** Fails the attempt, and returns the exception to throw. */

@@ -133,7 +133,7 @@ class PlainWritesTest {
             case "value" -> sale.when("stock", If.value(read.value()));
             case "exists" -> sale.when("stock", If.exists());
             case "atLeast" -> sale.when("stock", If.atLeast(1));
-            default -> sale.when("stock", If.atMost(0)).otherwise();
+            default -> sale.when("stock", If.absent()).otherwise();
           }
           kv.commit(sale.increment("stock", -1));
         });
@@ -181,14 +181,18 @@ class PlainWritesTest {
     assertThat(kv.get("stock").valueAsString()).isEqualTo("19");
   }
 
-  @Test
-  void aPendingWriteWhoseConditionFailsDoesNotHideTheNextWrite() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPendingWriteWhoseConditionFailsDoesNotHideTheNextWrite(boolean isAbandoned) {
     kv.put("stock", "20");
     Transaction refill = new Transaction().when("refill", If.exists()).put("stock", "1000");
     assertRejected(
         tx -> {
           tx.get("stock");
-          var unused = kv.async().commit(refill);
+          var pending = kv.async().commit(refill);
+          if (isAbandoned) {
+            pending.complete(null);
+          }
           kv.increment("stock", -1);
         });
     assertThat(kv.get("stock").valueAsString()).isEqualTo("19");
@@ -206,6 +210,49 @@ class PlainWritesTest {
           } else if (state.valueAsString().equals("new")) {
             kv.put("state", "ready");
           }
+        });
+    assertThat(attempts).isEqualTo(3);
+  }
+
+  @Test
+  void aStockMayBeToppedUpInTheSecondBranchUntilItIsLargeEnough() {
+    Transaction topUp =
+        new Transaction().when("stock", If.atLeast(10)).otherwise().increment("stock", 5);
+    run(
+        tx -> {
+          tx.get("stock");
+          kv.commit(topUp);
+        });
+    assertThat(kv.get("stock").valueAsString()).isEqualTo("10");
+  }
+
+  @Test
+  void aWriteThatOnlyAnotherClientHasAllowedDoesNotCountAgainstALaterWrite() {
+    kv.put("state", "old");
+    run(
+        tx -> {
+          String state = tx.get("state").valueAsString();
+          if (attempts == 1) {
+            rival.delete("state");
+          }
+          kv.put("state", "new", If.absent());
+          if (state.equals("new")) {
+            kv.put("state", "ready");
+          }
+        });
+    assertThat(kv.get("state").valueAsString()).isEqualTo("ready");
+  }
+
+  @Test
+  void aMapMayCreateADefaultAgainThatAnotherClientDeletesAfterTheRead() {
+    KvMap<String, String> map = KvMap.of(kv, "map/", Codec.strings(), Codec.strings());
+    run(
+        tx -> {
+          tx.get("map/default");
+          if (attempts == 2) {
+            rival.delete("map/default");
+          }
+          map.computeIfAbsent("default", key -> "");
         });
     assertThat(attempts).isEqualTo(3);
   }
