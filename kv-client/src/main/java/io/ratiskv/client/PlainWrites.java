@@ -37,6 +37,9 @@ final class PlainWrites {
     /** Whether that branch is known not to be applied. */
     private volatile boolean isSkipped;
 
+    /** Whether neither branch was applied. */
+    private volatile boolean isRefused;
+
     /**
      * Fails the attempt, and returns the error. Null unless the first branch is withheld because it
      * would repeat a write. Used only by the function's thread.
@@ -46,7 +49,7 @@ final class PlainWrites {
     /** 0 until the response arrives. */
     private volatile long version;
 
-    /** Whether {@link #isSkipped} can no longer change. */
+    /** Whether the outcome can no longer change. */
     private volatile boolean isSettled;
 
     private Sent(boolean isOtherwise) {
@@ -63,6 +66,7 @@ final class PlainWrites {
     void ended(@Nullable Throwable failure) {
       if (failure instanceof KvException e && e.outcome() == Outcome.NOT_APPLIED) {
         isSkipped = true;
+        isRefused = true;
       }
       if (failure instanceof KvException || failure instanceof CancellationException) {
         isSettled = true;
@@ -96,10 +100,19 @@ final class PlainWrites {
   /**
    * A plain write to something that its attempt had read.
    *
+   * @param inBoth whether both branches change the key
    * @param readVersion the store version of the attempt's reads
    * @param hash the hash code of the write's operations on the key
    */
-  private record Overwrite(Sent sent, long readVersion, int hash) {}
+  private record Overwrite(Sent sent, boolean inBoth, long readVersion, int hash) {
+    boolean isSkipped() {
+      return inBoth ? sent.isRefused : sent.isSkipped;
+    }
+
+    boolean mayHaveWritten(long version) {
+      return (sent.version == 0 || sent.version == version) && !isSkipped();
+    }
+  }
 
   /** The overwrites of the earlier attempts, by a list of one key or of a scan's two bounds. */
   private final Map<List<ByteString>, Deque<Overwrite>> earlier = new HashMap<>();
@@ -146,6 +159,8 @@ final class PlainWrites {
     if (changes.isEmpty()) {
       return null;
     }
+    var inOtherBranch =
+        byReadKey(isOtherwise ? parts.getThenList() : parts.getOtherwiseList()).keySet();
     Sent sent = new Sent(isOtherwise);
     boolean isConditional = !isMapUpdate && parts.getWhenCount() > 0;
     changes.forEach(
@@ -154,14 +169,18 @@ final class PlainWrites {
           if (history == null) {
             return;
           }
-          if (!isConditional || isOtherwise) {
+          if (!isConditional || isOtherwise || inOtherBranch.contains(key)) {
             throw reject(key, history);
           }
           sent.reject = () -> reject(key, history);
         });
     long readVersion = requireNonNull(reads).version();
     changes.forEach(
-        (key, operations) -> record(key, new Overwrite(sent, readVersion, operations.hashCode())));
+        (key, operations) ->
+            record(
+                key,
+                new Overwrite(
+                    sent, inOtherBranch.contains(key), readVersion, operations.hashCode())));
     return sent;
   }
 
@@ -212,16 +231,20 @@ final class PlainWrites {
    * replaced, as the refill of an emptied stock does.
    */
   private boolean restores(ByteString key, List<Operation> operations) {
-    Overwrite last = applied(List.of(key));
+    Overwrite first = applied(List.of(key));
+    if (first == null) {
+      return false;
+    }
     long version = requireNonNull(reads).versionOf(key);
-    if (last == null || last.sent.version == 0 || version == last.sent.version) {
+    Overwrite last = requireNonNull(earlier.get(List.of(key))).getLast();
+    if (first.mayHaveWritten(version) || last.mayHaveWritten(version)) {
       return false;
     }
     boolean accumulates =
         operations.stream()
             .map(Operation::getKind)
             .anyMatch(kind -> kind == Operation.Kind.INCREMENT || kind == Operation.Kind.APPEND);
-    return version == 0 || (!accumulates && operations.hashCode() == last.hash);
+    return version == 0 || (!accumulates && operations.hashCode() == first.hash);
   }
 
   /** Returns why a write to a key would be a repeat; null if it would be none. */
@@ -247,7 +270,7 @@ final class PlainWrites {
 
   /** Returns the first write that may be applied, and forgets those before it. */
   private static @Nullable Overwrite firstApplied(Deque<Overwrite> writes) {
-    while (!writes.isEmpty() && writes.getFirst().sent.isSkipped) {
+    while (!writes.isEmpty() && writes.getFirst().isSkipped()) {
       writes.removeFirst();
     }
     return writes.peekFirst();
@@ -262,15 +285,16 @@ final class PlainWrites {
     }
   }
 
-  /** Keeps the first write that was applied, and until that is known, all that may be the first. */
+  /** Keeps the last write, and the first that was applied or all that may be the first. */
   private static void add(
       Map<List<ByteString>, Deque<Overwrite>> writes, List<ByteString> read, Overwrite write) {
     Deque<Overwrite> candidates = writes.computeIfAbsent(read, unused -> new ArrayDeque<>(1));
     Overwrite first = firstApplied(candidates);
     // The response may arrive meanwhile, so isSkipped is read again, and last.
-    if (first == null || !first.sent.isSettled || first.sent.isSkipped) {
-      candidates.addLast(write);
+    if (first != null && first.sent.isSettled && !first.isSkipped() && candidates.size() > 1) {
+      candidates.removeLast();
     }
+    candidates.addLast(write);
   }
 
   /** Fails the attempt, and returns the exception to throw. */

@@ -215,6 +215,40 @@ class PlainWritesTest {
   }
 
   @Test
+  void aSaleInBothBranchesIsAppliedOnce() {
+    kv.put("stock", "50");
+    Transaction sale =
+        new Transaction()
+            .when("stock", If.atLeast(100))
+            .increment("stock", -10)
+            .otherwise()
+            .increment("stock", -1);
+    assertRejected(
+        tx -> {
+          tx.get("stock");
+          kv.commit(sale);
+        });
+    assertThat(kv.get("stock").valueAsString()).isEqualTo("49");
+  }
+
+  @Test
+  void aFunctionDoesNotRestoreWhatItHasReplacedItself() {
+    kv.put("state", "new");
+    Transaction start =
+        new Transaction()
+            .when("state", If.exists())
+            .put("state", "running")
+            .increment("charged", 1);
+    assertRejected(
+        tx -> {
+          tx.get("state");
+          kv.commit(start);
+          kv.put("state", "done");
+        });
+    assertThat(kv.get("charged").valueAsString()).isEqualTo("1");
+  }
+
+  @Test
   void aStockMayBeToppedUpInTheSecondBranchUntilItIsLargeEnough() {
     Transaction topUp =
         new Transaction().when("stock", If.atLeast(10)).otherwise().increment("stock", 5);
@@ -309,6 +343,7 @@ class PlainWritesTest {
           first.executed(/* held= */ true, 1);
           var third = new WeakReference<>(attempt.beforePlainWrite(put, /* isMapUpdate= */ false));
           second.executed(/* held= */ true, 2);
+          assertThat(attempt.beforePlainWrite(put, /* isMapUpdate= */ false)).isNotNull();
           await()
               .until(
                   () -> {
