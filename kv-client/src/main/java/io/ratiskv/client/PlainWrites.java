@@ -2,12 +2,11 @@ package io.ratiskv.client;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.client.Overwrites.Overwrite;
 import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,21 +23,26 @@ import org.jspecify.annotations.Nullable;
  * value. Not thread-safe.
  *
  * <p>One branch of a write counts: the second if the function's reads show that a condition fails,
- * and otherwise the first. It counts until it is known not to be applied. A write that repeats one
- * is rejected. If that depends on its conditions, it is sent with an empty first branch, so that
- * the servers decide atomically.
+ * and otherwise the first. It counts until it is known not to be applied. For a key that both
+ * branches change, either branch counts. A write that repeats one is rejected. If that depends on
+ * its conditions, it is sent with an empty first branch, so that the servers decide atomically.
  */
 final class PlainWrites {
+  private enum State {
+    PENDING,
+    /** The branch that counts was applied, or that will never be known. */
+    MAY_BE_APPLIED,
+    OTHER_BRANCH_APPLIED,
+    /** Neither branch was applied. */
+    REFUSED
+  }
+
   /** The outcome of a plain write. Any thread may record it. */
   static final class Sent {
     /** Whether the branch that counts is the one for failed conditions. */
     private final boolean isOtherwise;
 
-    /** Whether that branch is known not to be applied. */
-    private volatile boolean isSkipped;
-
-    /** Whether neither branch was applied. */
-    private volatile boolean isRefused;
+    private volatile State state = State.PENDING;
 
     /**
      * Fails the attempt, and returns the error. Null unless the first branch is withheld because it
@@ -49,28 +53,39 @@ final class PlainWrites {
     /** 0 until the response arrives. */
     private volatile long version;
 
-    /** Whether the outcome can no longer change. */
-    private volatile boolean isSettled;
-
     private Sent(boolean isOtherwise) {
       this.isOtherwise = isOtherwise;
     }
 
     void executed(boolean held, long at) {
       version = at;
-      isSkipped = held == isOtherwise;
-      isSettled = true;
+      state = held == isOtherwise ? State.OTHER_BRANCH_APPLIED : State.MAY_BE_APPLIED;
     }
 
-    /** Records the end of the future. If the application has completed it, the write goes on. */
+    /** Records the end of the future. If the application has completed it, the write continues. */
     void ended(@Nullable Throwable failure) {
       if (failure instanceof KvException e && e.outcome() == Outcome.NOT_APPLIED) {
-        isSkipped = true;
-        isRefused = true;
+        state = State.REFUSED;
+      } else if (failure instanceof KvException || failure instanceof CancellationException) {
+        state = State.MAY_BE_APPLIED;
       }
-      if (failure instanceof KvException || failure instanceof CancellationException) {
-        isSettled = true;
-      }
+    }
+
+    boolean isPending() {
+      return state == State.PENDING;
+    }
+
+    /** Returns whether the branch that counts is known not to be applied. */
+    boolean isSkipped() {
+      return state == State.OTHER_BRANCH_APPLIED || isRefused();
+    }
+
+    boolean isRefused() {
+      return state == State.REFUSED;
+    }
+
+    boolean mayHaveVersion(long candidate) {
+      return version == 0 || version == candidate;
     }
 
     /** Returns whether to send only the conditions and the other branch, and to {@link #await}. */
@@ -91,37 +106,20 @@ final class PlainWrites {
         error.addSuppressed(e);
         throw error;
       }
-      if (!isSkipped) {
+      if (!isSkipped()) {
         throw requireNonNull(reject).get();
       }
     }
   }
 
-  /**
-   * A plain write to something that its attempt had read.
-   *
-   * @param inBoth whether both branches change the key
-   * @param readVersion the store version of the attempt's reads
-   * @param hash the hash code of the write's operations on the key
-   */
-  private record Overwrite(Sent sent, boolean inBoth, long readVersion, int hash) {
-    boolean isSkipped() {
-      return inBoth ? sent.isRefused : sent.isSkipped;
-    }
-
-    boolean mayHaveWritten(long version) {
-      return (sent.version == 0 || sent.version == version) && !isSkipped();
-    }
-  }
-
   /** The overwrites of the earlier attempts, by a list of one key or of a scan's two bounds. */
-  private final Map<List<ByteString>, Deque<Overwrite>> earlier = new HashMap<>();
+  private final Map<List<ByteString>, Overwrites> earlier = new HashMap<>();
 
   /** The overwrites of this attempt, which move to {@link #earlier} when the next one starts. */
-  private final Map<List<ByteString>, Deque<Overwrite>> current = new HashMap<>();
+  private final Map<List<ByteString>, Overwrites> current = new HashMap<>();
 
   /** The scans to which this attempt has added a key. */
-  private final Map<List<ByteString>, Deque<Overwrite>> extended = new HashMap<>();
+  private final Map<List<ByteString>, Overwrites> extended = new HashMap<>();
 
   private @Nullable Tx tx;
   private @Nullable ReadSet reads;
@@ -138,8 +136,8 @@ final class PlainWrites {
     reads = newReads;
   }
 
-  private void remember(List<ByteString> read, Deque<Overwrite> writes) {
-    if (firstApplied(writes) != null) {
+  private void remember(List<ByteString> read, Overwrites writes) {
+    if (writes.first() != null) {
       earlier.put(read, writes);
     }
   }
@@ -236,15 +234,15 @@ final class PlainWrites {
       return false;
     }
     long version = requireNonNull(reads).versionOf(key);
-    Overwrite last = requireNonNull(earlier.get(List.of(key))).getLast();
-    if (first.mayHaveWritten(version) || last.mayHaveWritten(version)) {
+    Overwrite last = requireNonNull(earlier.get(List.of(key))).last();
+    if (first.mayHaveWritten(version) || (last != null && last.mayHaveWritten(version))) {
       return false;
     }
     boolean accumulates =
         operations.stream()
             .map(Operation::getKind)
             .anyMatch(kind -> kind == Operation.Kind.INCREMENT || kind == Operation.Kind.APPEND);
-    return version == 0 || (!accumulates && operations.hashCode() == first.hash);
+    return version == 0 || (!accumulates && operations.hashCode() == first.hash());
   }
 
   /** Returns why a write to a key would be a repeat; null if it would be none. */
@@ -258,22 +256,14 @@ final class PlainWrites {
     KeyRange scan = seen.scanOf(key);
     Overwrite inRange = scan == null ? null : applied(List.of(scan.from(), scan.end()));
     // If the key has changed since that attempt, the function reacts to another writer.
-    return inRange != null && version <= inRange.readVersion
+    return inRange != null && version <= inRange.readVersion()
         ? "An earlier attempt has changed that range too, so this change is not made"
         : null;
   }
 
   private @Nullable Overwrite applied(List<ByteString> read) {
-    Deque<Overwrite> writes = earlier.get(read);
-    return writes == null ? null : firstApplied(writes);
-  }
-
-  /** Returns the first write that may be applied, and forgets those before it. */
-  private static @Nullable Overwrite firstApplied(Deque<Overwrite> writes) {
-    while (!writes.isEmpty() && writes.getFirst().isSkipped()) {
-      writes.removeFirst();
-    }
-    return writes.peekFirst();
+    Overwrites writes = earlier.get(read);
+    return writes == null ? null : writes.first();
   }
 
   private void record(ByteString key, Overwrite write) {
@@ -285,16 +275,9 @@ final class PlainWrites {
     }
   }
 
-  /** Keeps the last write, and the first that was applied or all that may be the first. */
   private static void add(
-      Map<List<ByteString>, Deque<Overwrite>> writes, List<ByteString> read, Overwrite write) {
-    Deque<Overwrite> candidates = writes.computeIfAbsent(read, unused -> new ArrayDeque<>(1));
-    Overwrite first = firstApplied(candidates);
-    // The response may arrive meanwhile, so isSkipped is read again, and last.
-    if (first != null && first.sent.isSettled && !first.isSkipped() && candidates.size() > 1) {
-      candidates.removeLast();
-    }
-    candidates.addLast(write);
+      Map<List<ByteString>, Overwrites> writes, List<ByteString> read, Overwrite write) {
+    writes.computeIfAbsent(read, unused -> new Overwrites()).add(write);
   }
 
   /** Fails the attempt, and returns the exception to throw. */

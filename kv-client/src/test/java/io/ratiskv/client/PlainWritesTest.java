@@ -231,8 +231,9 @@ class PlainWritesTest {
     assertThat(kv.get("stock").valueAsString()).isEqualTo("49");
   }
 
-  @Test
-  void aFunctionDoesNotRestoreWhatItHasReplacedItself() {
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 3})
+  void aFunctionDoesNotRestoreWhatItHasReplacedItself(int skippedWrites) {
     kv.put("state", "new");
     Transaction start =
         new Transaction()
@@ -244,6 +245,9 @@ class PlainWritesTest {
           tx.get("state");
           kv.commit(start);
           kv.put("state", "done");
+          for (int i = 0; i < skippedWrites; i++) {
+            kv.commit(new Transaction().when("reset", If.exists()).put("state", "new"));
+          }
         });
     assertThat(kv.get("charged").valueAsString()).isEqualTo("1");
   }
@@ -338,17 +342,20 @@ class PlainWritesTest {
         tx -> {
           tx.get("log");
           TxRunner attempt = kv.async().calls().running().get(Thread.currentThread());
-          PlainWrites.Sent first = attempt.beforePlainWrite(put, /* isMapUpdate= */ false);
-          var second = attempt.beforePlainWrite(put, /* isMapUpdate= */ false);
-          first.executed(/* held= */ true, 1);
-          var third = new WeakReference<>(attempt.beforePlainWrite(put, /* isMapUpdate= */ false));
-          second.executed(/* held= */ true, 2);
-          assertThat(attempt.beforePlainWrite(put, /* isMapUpdate= */ false)).isNotNull();
+          attempt.beforePlainWrite(put, /* isMapUpdate= */ false).executed(/* held= */ true, 1);
+          PlainWrites.Sent sent = attempt.beforePlainWrite(put, /* isMapUpdate= */ false);
+          var second = new WeakReference<>(sent);
+          // Each response arrives only after the next write was sent.
+          for (int version = 2; version < 6; version++) {
+            PlainWrites.Sent previous = sent;
+            sent = attempt.beforePlainWrite(put, /* isMapUpdate= */ false);
+            previous.executed(/* held= */ true, version);
+          }
           await()
               .until(
                   () -> {
                     System.gc();
-                    return third.get() == null;
+                    return second.get() == null;
                   });
         });
   }
