@@ -8,9 +8,11 @@ import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -153,7 +155,8 @@ final class PlainWrites {
     Transaction parts = operation.getTransaction();
     boolean isOtherwise = parts.getWhenList().stream().anyMatch(this::isKnownToFail);
     List<Operation> branch = isOtherwise ? parts.getOtherwiseList() : parts.getThenList();
-    var changes = byReadKey(operation.hasTransaction() ? branch : List.of(operation));
+    List<Operation> counted = operation.hasTransaction() ? branch : List.of(operation);
+    var changes = byReadKey(counted);
     if (changes.isEmpty()) {
       return null;
     }
@@ -161,13 +164,18 @@ final class PlainWrites {
         byReadKey(isOtherwise ? parts.getThenList() : parts.getOtherwiseList()).keySet();
     Sent sent = new Sent(isOtherwise);
     boolean isConditional = !isMapUpdate && parts.getWhenCount() > 0;
+    Set<ByteString> addedTo = keysAddedTo(counted);
     changes.forEach(
         (key, operations) -> {
-          String history = isConditional && restores(key, operations) ? null : historyOf(key);
+          boolean inBoth = inOtherBranch.contains(key);
+          boolean isGone =
+              requireNonNull(reads).versionOf(key) == 0 && addedTo.stream().allMatch(key::equals);
+          boolean mayRestore = isConditional && !inBoth && (isGone || addedTo.isEmpty());
+          String history = mayRestore && restores(key, operations) ? null : historyOf(key, isGone);
           if (history == null) {
             return;
           }
-          if (!isConditional || isOtherwise || inOtherBranch.contains(key)) {
+          if (!isConditional || isOtherwise || inBoth) {
             throw reject(key, history);
           }
           sent.reject = () -> reject(key, history);
@@ -180,6 +188,18 @@ final class PlainWrites {
                 new Overwrite(
                     sent, inOtherBranch.contains(key), readVersion, operations.hashCode())));
     return sent;
+  }
+
+  /** Returns the keys on which a repeat of these operations would have a second effect. */
+  private static Set<ByteString> keysAddedTo(List<Operation> operations) {
+    Set<ByteString> keys = new HashSet<>();
+    for (Operation operation : operations) {
+      Operation.Kind kind = operation.getKind();
+      if (kind == Operation.Kind.INCREMENT || kind == Operation.Kind.APPEND) {
+        keys.add(operation.getKey());
+      }
+    }
+    return keys;
   }
 
   /** Knowing more would reject working functions that write in the second branch. */
@@ -238,19 +258,19 @@ final class PlainWrites {
     if (first.mayHaveWritten(version) || (last != null && last.mayHaveWritten(version))) {
       return false;
     }
-    boolean accumulates =
-        operations.stream()
-            .map(Operation::getKind)
-            .anyMatch(kind -> kind == Operation.Kind.INCREMENT || kind == Operation.Kind.APPEND);
-    return version == 0 || (!accumulates && operations.hashCode() == first.hash());
+    return version == 0 || operations.hashCode() == first.hash();
   }
 
-  /** Returns why a write to a key would be a repeat; null if it would be none. */
-  private @Nullable String historyOf(ByteString key) {
+  /**
+   * Returns why a write to a key would be a repeat; null if it would be none.
+   *
+   * @param isGone whether the key is missing and the write adds to no other key, so that nothing of
+   *     an earlier write is left
+   */
+  private @Nullable String historyOf(ByteString key, boolean isGone) {
     ReadSet seen = requireNonNull(reads);
     long version = seen.versionOf(key);
-    // If the key is missing, nothing of the earlier write is left, so it may be created again.
-    if (version != 0 && applied(List.of(key)) != null) {
+    if (!isGone && applied(List.of(key)) != null) {
       return "That write was sent in an earlier attempt, and is not repeated";
     }
     KeyRange scan = seen.scanOf(key);

@@ -231,25 +231,60 @@ class PlainWritesTest {
     assertThat(kv.get("stock").valueAsString()).isEqualTo("49");
   }
 
+  @Test
+  void aSaleInTheSecondBranchOfARefillIsNotRepeatedAfterAnotherClientsSale() {
+    kv.put("stock", "50");
+    Transaction sale =
+        new Transaction()
+            .when("stock", If.atMost(0))
+            .put("stock", "10")
+            .otherwise()
+            .increment("stock", -1);
+    assertRejected(
+        tx -> {
+          tx.get("stock");
+          kv.commit(sale);
+          rival.increment("stock", -5);
+        });
+    assertThat(kv.get("stock").valueAsString()).isEqualTo("44");
+  }
+
   @ParameterizedTest
-  @ValueSource(ints = {0, 1, 3})
-  void aFunctionDoesNotRestoreWhatItHasReplacedItself(int skippedWrites) {
+  @ValueSource(booleans = {false, true})
+  void aChargeIsNotRepeatedWhenTheKeyBesideItWasReplacedOrDeleted(boolean isDeleted) {
     kv.put("state", "new");
     Transaction start =
         new Transaction()
-            .when("state", If.exists())
+            .when("closed", If.absent())
             .put("state", "running")
             .increment("charged", 1);
     assertRejected(
         tx -> {
           tx.get("state");
           kv.commit(start);
+          if (isDeleted) {
+            kv.delete("state");
+          } else {
+            rival.put("state", "paused");
+          }
+        });
+    assertThat(kv.get("charged").valueAsString()).isEqualTo("1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 3})
+  void aFunctionDoesNotRestoreWhatItHasReplacedItself(int skippedWrites) {
+    kv.put("state", "new");
+    assertRejected(
+        tx -> {
+          tx.get("state");
+          kv.put("state", "running", If.exists());
           kv.put("state", "done");
           for (int i = 0; i < skippedWrites; i++) {
             kv.commit(new Transaction().when("reset", If.exists()).put("state", "new"));
           }
         });
-    assertThat(kv.get("charged").valueAsString()).isEqualTo("1");
+    assertThat(kv.get("state").valueAsString()).isEqualTo("done");
   }
 
   @Test
