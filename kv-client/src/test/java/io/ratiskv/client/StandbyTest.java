@@ -93,11 +93,30 @@ class StandbyTest implements Connection.Owner {
   }
 
   @Test
-  void behindASlowMessageASilentSessionGetsFourSecondsEvenNearADeadline() {
+  void behindASlowMessageASessionThatOpenedQuicklyIsReplacedInTimeForADeadline() {
     start();
     respond();
     hasWatch = true;
     session.seeSlowMessage();
+    after(30);
+    answer(after(1));
+    deadline = now + TimeUnit.SECONDS.toNanos(2);
+
+    after(1.1);
+
+    assertThat(session.isAbandoned()).isTrue();
+  }
+
+  @Test
+  void behindASlowMessageASessionThatOpenedSlowlyGetsFourSecondsEvenNearADeadline() {
+    start();
+    session.fallBehindSlowMessage();
+    session = after(0).get(N1);
+    session.seeSlowMessage();
+    answer(after(5));
+    session.reply(welcome(N1, N1, 1));
+    respond();
+    hasWatch = true;
     after(30);
     answer(after(1));
     deadline = now + TimeUnit.SECONDS.toNanos(4);

@@ -41,6 +41,7 @@ public final class Connection implements Transport.Listener<ServerMessage> {
 
   private final Endpoint endpoint;
   private final Owner owner;
+  private final long createdNanos;
   private final Transport.Stream<ClientMessage> stream;
 
   /** Messages that were received but whose calls haven't all been delivered yet. */
@@ -75,6 +76,7 @@ public final class Connection implements Transport.Listener<ServerMessage> {
   /** The silence at which the timeout that was last checked expires. */
   private long allowedNanos = Long.MAX_VALUE;
 
+  private long openingNanos;
   private boolean ready;
   private boolean isRetired;
   private @Nullable Endpoint advertised;
@@ -83,6 +85,7 @@ public final class Connection implements Transport.Listener<ServerMessage> {
   Connection(Endpoint endpoint, Transport transport, Owner owner, long now) {
     this.endpoint = endpoint;
     this.owner = owner;
+    this.createdNanos = now;
     this.receivedNanos = now;
     this.transferNanos = now;
     this.stream = transport.connect(endpoint, this);
@@ -97,7 +100,15 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     return ready;
   }
 
-  void setReady(Welcome by) {
+  /** Returns how long the connection took to become ready; 0 until then. */
+  long openingNanos() {
+    return openingNanos;
+  }
+
+  void setReady(Welcome by, long now) {
+    if (!ready) {
+      openingNanos = now - createdNanos;
+    }
     ready = true;
     welcome = by;
     advertised = Welcomes.endpoint(by.getLeader());

@@ -83,8 +83,9 @@ final class FailureDetector {
     recheckOnce(silent, now);
     boolean mayWait = mayAwaitAnnouncement(leader, deadlineNanos, now);
     long allowed = silence;
-    if (leader.isBehindSlowMessage() && hasAnnouncer(leader)) {
-      // Even near a deadline, because a new connection would wait in the same queue.
+    boolean opensSlowly = leader.openingNanos() > silence && hasAnnouncer(leader);
+    if (leader.isBehindSlowMessage() && (mayWait || opensSlowly)) {
+      // Even near a deadline, if the link's queue is so long that a new connection comes too late.
       allowed = tuning.timeoutNanos(1);
     } else if (mayWait && !leader.hasResponded()) {
       // A new leader is busy with all its clients, and this connection has just worked.

@@ -226,7 +226,7 @@ public final class LeaderConnection {
   }
 
   private void becomeReady(Connection by, Welcome welcome, Route admitted, long now) {
-    by.setReady(welcome);
+    by.setReady(welcome, now);
     by.carrySession();
     Connection former = last;
     boolean isFailover = former != null && !former.leader().equals(by.leader());

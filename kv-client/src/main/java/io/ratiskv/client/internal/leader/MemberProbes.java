@@ -154,7 +154,7 @@ final class MemberProbes {
       fail(from.endpoint(), member, isStandby && welcome == null, now);
       return false;
     }
-    from.setReady(welcome);
+    from.setReady(welcome, now);
     member.welcome = welcome;
     finder.add(from.endpoint().direct());
     if (isStandby) {
