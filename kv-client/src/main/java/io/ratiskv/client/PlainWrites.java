@@ -169,7 +169,9 @@ final class PlainWrites {
         (key, operations) -> {
           boolean inBoth = inOtherBranch.contains(key);
           boolean isGone =
-              requireNonNull(reads).versionOf(key) == 0 && addedTo.stream().allMatch(key::equals);
+              !inBoth
+                  && requireNonNull(reads).versionOf(key) == 0
+                  && addedTo.stream().allMatch(key::equals);
           boolean mayRestore = isConditional && !inBoth && (isGone || addedTo.isEmpty());
           String history = mayRestore && restores(key, operations) ? null : historyOf(key, isGone);
           if (history == null) {
@@ -264,8 +266,8 @@ final class PlainWrites {
   /**
    * Returns why a write to a key would be a repeat; null if it would be none.
    *
-   * @param isGone whether the key is missing and the write adds to no other key, so that nothing of
-   *     an earlier write is left
+   * @param isGone whether the key is missing, and the write changes it in one branch and adds to no
+   *     other key, so that nothing of an earlier write is left
    */
   private @Nullable String historyOf(ByteString key, boolean isGone) {
     ReadSet seen = requireNonNull(reads);

@@ -271,6 +271,25 @@ class PlainWritesTest {
     assertThat(kv.get("charged").valueAsString()).isEqualTo("1");
   }
 
+  @Test
+  void aChargeInTheSecondBranchIsNotRepeatedWhenTheKeyBesideItWasDeleted() {
+    kv.put("state", "new");
+    Transaction start =
+        new Transaction()
+            .when("free", If.exists())
+            .put("state", "running")
+            .otherwise()
+            .put("state", "running")
+            .increment("charged", 1);
+    assertRejected(
+        tx -> {
+          tx.get("state");
+          kv.commit(start);
+          kv.delete("state");
+        });
+    assertThat(kv.get("charged").valueAsString()).isEqualTo("1");
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 3})
   void aFunctionDoesNotRestoreWhatItHasReplacedItself(int skippedWrites) {
