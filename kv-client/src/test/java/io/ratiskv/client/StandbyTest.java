@@ -27,6 +27,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Tests the failover of a client with a lease or a watch. Each test advances the time. */
@@ -92,9 +94,14 @@ class StandbyTest implements Connection.Owner {
     assertThat(next.isAbandoned()).isTrue();
   }
 
-  @Test
-  void behindASlowMessageASessionThatOpenedQuicklyIsReplacedInTimeForADeadline() {
-    start();
+  @ParameterizedTest
+  @ValueSource(doubles = {0, 2.5})
+  void behindASlowMessageASessionThatOpenedEarlierIsReplacedInTimeForADeadline(double opening) {
+    create(N1, N2, N3);
+    session = after(0).get(N1);
+    now += (long) (opening * 1e9);
+    session.reply(welcome(N1, N1, 1));
+    answer(after(3));
     respond();
     hasWatch = true;
     session.seeSlowMessage();

@@ -100,13 +100,13 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     return ready;
   }
 
-  /** Returns how long the connection took to become ready; 0 until then. */
+  /** Returns how long it took to become ready behind a slow message; 0 if there was none. */
   long openingNanos() {
     return openingNanos;
   }
 
   void setReady(Welcome by, long now) {
-    if (!ready) {
+    if (!ready && isBehindSlowMessage()) {
       openingNanos = now - createdNanos;
     }
     ready = true;
