@@ -72,8 +72,6 @@
     <excludedGroups>slow,on-request</excludedGroups>
     <forkCount>${test.forks}</forkCount>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
-    <!-- The phase in which Error Prone checks the tests, which takes over a minute. It always checks the main code. -->
-    <test.checks.phase>none</test.checks.phase>
     <test.coverage.agent/>
     <!-- How many of a module's test classes run concurrently, in each level. Waits overlap, but each JVM costs seconds. -->
     <test.forks>1</test.forks>
@@ -578,20 +576,6 @@
 
     <plugins>
       <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- After the unit tests and before the long integration tests. -->
-            <id>check-format</id>
-            <phase>prepare-package</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
@@ -744,13 +728,11 @@
 
   <profiles>
     <profile>
-      <!-- The second test level: adds the tests marked @Slow, more random trials with new seeds, and Error Prone
-           on the tests. -->
+      <!-- The second test level: adds the tests marked @Slow, and more random trials with new seeds. -->
       <id>full</id>
       <properties>
         <excludedGroups>on-request</excludedGroups>
         <forkCount>${test.forks.full}</forkCount>
-        <test.checks.phase>test-compile</test.checks.phase>
         <test.full>true</test.full>
         <test.releases.phase>process-test-classes</test.releases.phase>
       </properties>
@@ -779,16 +761,24 @@
       </properties>
     </profile>
     <profile>
-      <!-- Error Prone and NullAway. Inactive when this project is a module of another build: Error Prone needs
-           .mvn/jvm.config, and Maven reads only the outermost one. -->
+      <!-- Formatting, compiler warnings, Error Prone and NullAway: mvn clean test-compile -Pchecks
+           Without "clean", the compiler skips the modules that are already compiled. -->
       <id>checks</id>
-      <activation>
-        <file>
-          <exists>${maven.multiModuleProjectDirectory}/kv-protocol/pom.xml</exists>
-        </file>
-      </activation>
       <build>
         <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>check-format</id>
+                <phase>validate</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
@@ -826,14 +816,8 @@
                 </configuration>
               </execution>
               <execution>
-                <!-- A separate compilation, so that it also checks tests that "mvn verify" has already compiled. -->
-                <id>check-tests</id>
-                <phase>${test.checks.phase}</phase>
-                <goals>
-                  <goal>testCompile</goal>
-                </goals>
+                <id>default-testCompile</id>
                 <configuration>
-                  <outputDirectory>${project.build.directory}/checked-test-classes</outputDirectory>
                   <compilerArgs combine.children="append">
                     <!-- Tests pass null on purpose, and JUnit injects fields that NullAway considers uninitialized.
                          LockNotBeforeTry requires a finally block for each lock, but the lock tests release theirs step

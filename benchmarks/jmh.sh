@@ -17,7 +17,7 @@ java=${JAVA_HOME:+$JAVA_HOME/bin/}java
 classpath="$here/jmh/target/classes:$here/jmh/target/lib/*"
 
 (cd "$root" && mvn -q -B -ntp -Dmaven.test.skip=true -Denforcer.skip=true \
-  -Dspotless.check.skip=true -Pbenchmarks package -pl :kv-benchmarks-jmh -am)
+  -Pbenchmarks package -pl :kv-benchmarks-jmh -am)
 
 options=(-f 2 -wi 5 -w 2 -i 5 -r 2)
 keys=1000000

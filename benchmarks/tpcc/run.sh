@@ -14,7 +14,7 @@ port=${PORT:-7501}
 endpoints=127.0.0.1:$port,127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2))
 
 [ "${BUILD:-}" = no ] || (cd "$root" && mvn -q -B -ntp -Dmaven.test.skip=true -Denforcer.skip=true \
-  -Dspotless.check.skip=true -Pbenchmarks package -pl :kv-benchmarks-tpcc -am)
+  -Pbenchmarks package -pl :kv-benchmarks-tpcc -am)
 if [ -n "${DIST:-}" ]; then
   kv=$DIST/bin/kv lib=$DIST/lib
 else

@@ -87,11 +87,6 @@
     <profile>
       <!-- Mirrors the parent's profile of the same name. -->
       <id>checks</id>
-      <activation>
-        <file>
-          <exists>${maven.multiModuleProjectDirectory}/kv-protocol/pom.xml</exists>
-        </file>
-      </activation>
       <build>
         <plugins>
           <plugin>

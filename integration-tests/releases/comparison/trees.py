@@ -54,13 +54,9 @@ class Tree:
 
     def _build(self):
         print(f"building {self.root}", file=sys.stderr)
-        try:
-            run(["mvn", "-q", "-B", "-P!checks", "-Denforcer.skip", "-Dspotless.check.skip", "-DskipTests", "package",
-                 "dependency:build-classpath", "-Dmdep.outputFile=target/test-class-path"], self.root)
-        finally:
-            # Makes the next "mvn verify" compile again, with its checks.
-            for state in list(self.root.glob("**/target/maven-status")):
-                shutil.rmtree(state)
+        # Releases before 0.9.0 run the static checks by default.
+        run(["mvn", "-q", "-B", "-P!checks", "-Denforcer.skip", "-Dspotless.check.skip", "-DskipTests", "package",
+             "dependency:build-classpath", "-Dmdep.outputFile=target/test-class-path"], self.root)
 
     def settings(self, module, element):
         """Returns the text of each such element in a module's pom."""
