@@ -636,10 +636,10 @@
                 <copy file=".mvn/site.xml" todir="${project.build.directory}/manual"/>
                 <copy file="README.md" tofile="${project.build.directory}/manual/markdown/index.md"/>
                 <copy todir="${project.build.directory}/manual/markdown">
-                  <fileset dir="." includes="*.md,docs/*.md,examples/*.md"/>
+                  <fileset dir="." includes="*.md,docs/**/*.md,examples/*.md"/>
                 </copy>
                 <copy todir="${project.build.directory}/manual/resources">
-                  <fileset dir="." includes="LICENSE,NOTICE,docs/*.svg,examples/**/*.java,examples/*.py"/>
+                  <fileset dir="." includes="LICENSE,NOTICE,docs/*.png,docs/*.svg,examples/**/*.java,examples/*.py"/>
                 </copy>
               </target>
             </configuration>

@@ -41,8 +41,8 @@
       <item name="Continuous backup" href="docs/continuous-backup.html"/>
       <item name="Disaster recovery" href="docs/disaster-recovery.html"/>
       <item name="Storage engines" href="docs/storage.html"/>
-      <item name="Command reference" href="docs/commands.html"/>
-      <item name="Settings reference" href="docs/settings.html"/>
+      <item name="Command reference" href="docs/reference/commands.html"/>
+      <item name="Settings reference" href="docs/reference/settings.html"/>
       <item name="Troubleshooting" href="docs/troubleshooting.html"/>
       <item name="Networking" href="docs/networking.html"/>
       <item name="Containers and Kubernetes" href="docs/kubernetes.html"/>
@@ -54,11 +54,11 @@
     </menu>
     <menu name="Developing">
       <item name="Contributing" href="CONTRIBUTING.html"/>
-      <item name="Architecture" href="docs/architecture.html"/>
-      <item name="Design decisions" href="docs/design-decisions.html"/>
-      <item name="Formats" href="docs/formats.html"/>
-      <item name="Raft safety" href="docs/raft-safety.html"/>
-      <item name="Ratis notes" href="docs/ratis-notes.html"/>
+      <item name="Architecture" href="docs/internals/architecture.html"/>
+      <item name="Design decisions" href="docs/internals/design-decisions.html"/>
+      <item name="Formats" href="docs/internals/formats.html"/>
+      <item name="Raft safety" href="docs/internals/raft-safety.html"/>
+      <item name="Ratis notes" href="docs/internals/ratis-notes.html"/>
       <item name="Changelog" href="CHANGELOG.html"/>
     </menu>
   </body>

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes snapshot-v1.bin from the description in docs/formats.md, independently of the Java code.
+"""Writes snapshot-v1.bin from the description in docs/internals/formats.md, independently of the Java code.
 
 The build does not run this script: the file is committed and must not change.
 """

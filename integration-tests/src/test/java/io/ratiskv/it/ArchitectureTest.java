@@ -69,7 +69,7 @@ class ArchitectureTest {
       resideInAPackage("org.apache.ratis..")
           .and(DescribedPredicate.not(resideInAPackage(LIBRARIES)));
 
-  /** The module diagram of {@code docs/architecture.md}, by top-level package. */
+  /** The module diagram of {@code docs/internals/architecture.md}, by top-level package. */
   @ArchTest
   static final ArchRule modulesDependOnlyOnThoseBelowThem =
       PackageOrder.of("io.ratiskv")

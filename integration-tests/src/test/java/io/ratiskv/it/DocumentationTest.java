@@ -79,7 +79,8 @@ class DocumentationTest {
 
   static Stream<Path> pages() throws IOException {
     List<Path> pages = new ArrayList<>();
-    for (String folder : List.of("", "docs", "examples", "benchmarks")) {
+    for (String folder :
+        List.of("", "docs", "docs/internals", "docs/reference", "examples", "benchmarks")) {
       try (Stream<Path> files = Files.list(ROOT.resolve(folder))) {
         files.filter(file -> file.toString().endsWith(".md")).forEach(pages::add);
       }

@@ -28,7 +28,7 @@ final class PackageOrder extends ArchCondition<JavaClass> {
   private final Map<String, Set<String>> allowed = new HashMap<>();
 
   private PackageOrder(String parent) {
-    super("follow the order in docs/architecture.md");
+    super("follow the order in docs/internals/architecture.md");
     this.parent = parent;
   }
 

@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The text of one component of an ordered key, as {@code docs/formats.md} specifies it. Texts sort
- * as their values do, and have no character below {@code %}.
+ * The text of one component of an ordered key, as {@code docs/internals/formats.md} specifies it.
+ * Texts sort as their values do, and have no character below {@code %}.
  *
  * @param parser may also accept text that the printer never produces
  */

@@ -19,7 +19,7 @@ import picocli.CommandLine;
  * it rewrites them first. The text above a page's marker is handwritten and is kept.
  */
 class ReferenceTest {
-  private static final Path DOCS = Path.of("../../docs");
+  private static final Path DOCS = Path.of("../../docs/reference");
   private static final String MARKER =
       "<!-- ReferenceTest generates the rest of this page from the help texts. Do not edit it. -->\n";
   private static final String UPDATE =
@@ -54,7 +54,7 @@ class ReferenceTest {
   private static String assertUpToDate(String name, String generated) throws IOException {
     Path file = DOCS.resolve(name);
     String page = Files.readString(file).replace("\r\n", "\n");
-    assertThat(page).as("the marker in docs/%s", name).containsOnlyOnce(MARKER);
+    assertThat(page).as("the marker in docs/reference/%s", name).containsOnlyOnce(MARKER);
     String expected = page.substring(0, page.indexOf(MARKER)) + MARKER + generated;
     if (Boolean.getBoolean("reference.update")) {
       Files.writeString(file, expected);
@@ -62,7 +62,7 @@ class ReferenceTest {
     }
     assertThat(page)
         .withFailMessage(
-            "docs/%s is out of date. Change the help text in the source, not the page, and"
+            "docs/reference/%s is out of date. Change the help text in the source, not the page, and"
                 + " regenerate the page with:%n  %s",
             name, UPDATE)
         .isEqualTo(expected);

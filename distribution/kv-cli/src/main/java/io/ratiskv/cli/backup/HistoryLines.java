@@ -11,7 +11,9 @@ import io.ratiskv.statemachine.core.map.Value;
 import java.util.Arrays;
 import java.util.StringJoiner;
 
-/** Formats the lines of {@code kv history}. {@code docs/formats.md} specifies the JSON. */
+/**
+ * Formats the lines of {@code kv history}. {@code docs/internals/formats.md} specifies the JSON.
+ */
 final class HistoryLines {
   private static final int SHOWN_VALUE_BYTES = 1000;
 

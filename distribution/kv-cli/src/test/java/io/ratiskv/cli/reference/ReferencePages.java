@@ -18,8 +18,9 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * Generates the tables and sections of {@code docs/settings.md} and {@code docs/commands.md}. It
- * reads picocli's model instead of its rendered help, so the terminal does not affect the result.
+ * Generates the tables and sections of {@code docs/reference/settings.md} and {@code
+ * docs/reference/commands.md}. It reads picocli's model instead of its rendered help, so the
+ * terminal does not affect the result.
  */
 public final class ReferencePages {
   private static final String DEFAULT = "Default: ";

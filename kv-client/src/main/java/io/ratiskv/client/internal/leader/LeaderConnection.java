@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the session's stream at the leader. It is waiting (there is no {@link #connection}),
- * greeting (that is not ready) or ready; docs/architecture.md draws these states. Scans and watches
- * get their {@link Route} here, so they fail over with the session. Guarded by the engine's lock,
- * except for the methods that scans and watches call.
+ * greeting (that is not ready) or ready; docs/internals/architecture.md draws these states. Scans
+ * and watches get their {@link Route} here, so they fail over with the session. Guarded by the
+ * engine's lock, except for the methods that scans and watches call.
  */
 public final class LeaderConnection {
   private static final ClientLog LOG = ClientLog.of(LeaderConnection.class);

@@ -14,8 +14,8 @@ import org.apache.ratis.server.impl.ServerImplUtils;
 import org.apache.ratis.util.LifeCycle;
 
 /**
- * A server's place in its cluster, and what it may do there. {@code docs/raft-safety.md} shows the
- * table.
+ * A server's place in its cluster, and what it may do there. {@code docs/internals/raft-safety.md}
+ * shows the table.
  *
  * <p>A server's own log cannot prove that the others no longer need it, or do not need it yet. So
  * it votes in every standing ({@link Votes}), and exits only when a leader has confirmed its

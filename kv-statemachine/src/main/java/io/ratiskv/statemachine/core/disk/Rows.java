@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 
-/** The layout of the rows in a {@link Database}. {@code docs/formats.md} describes it. */
+/** The layout of the rows in a {@link Database}. {@code docs/internals/formats.md} describes it. */
 final class Rows {
   /** A key's version, length and expiry, and its value unless that is long. */
   static final byte DATA = 'd';

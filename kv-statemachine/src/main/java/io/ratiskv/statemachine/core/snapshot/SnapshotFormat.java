@@ -2,7 +2,9 @@ package io.ratiskv.statemachine.core.snapshot;
 
 import java.nio.charset.StandardCharsets;
 
-/** The layout of a snapshot, version 1. {@code docs/formats.md} describes it byte by byte. */
+/**
+ * The layout of a snapshot, version 1. {@code docs/internals/formats.md} describes it byte by byte.
+ */
 final class SnapshotFormat {
   static final int VERSION = 1;
 
