@@ -25,8 +25,9 @@ import picocli.CommandLine.Parameters;
     description = {
       "Prints each change in order, with its version, time, principal, values and session. It reads"
           + " only the directory, so no access rule applies.",
-      "A POINT is a version, or a time with an offset. If the log has a gap between the points, the"
-          + " command prints all other changes and exits with 7."
+      "A POINT is a version, a time with an offset or UTC, a Unix time such as @1777896180, or a"
+          + " duration such as 10m for ten minutes ago. If the log has a gap between the points,"
+          + " the command prints all other changes and exits with 7."
     },
     footer = {
       "",
@@ -67,11 +68,18 @@ public final class HistoryCommand implements Callable<Integer> {
   @Option(
       names = "--by",
       paramLabel = "WHO",
-      description = "Only the changes of a principal, such as client/billing, or a session number.")
+      description =
+          "Only the changes of a principal, such as client/billing, or a session number,"
+              + " and the expiry of the values that they wrote.")
   private @Nullable String by;
 
   @Option(names = "--json", description = "Print JSON Lines, which 'kv undo' reads.")
   private boolean json;
+
+  @Option(
+      names = "--compact",
+      description = "Like --json, but print only the appended bytes of an append, not both values.")
+  private boolean compact;
 
   @Mixin private ReplayOptions replay = new ReplayOptions();
 
@@ -91,6 +99,7 @@ public final class HistoryCommand implements Callable<Integer> {
       throw new CommandException(
           ExitCode.USAGE, "--since is " + since + ", which is after --until, " + until);
     }
+    AuthorFilter author = by == null ? null : new AuthorFilter(by);
     History.Result result =
         OfflineReport.run(
             "the history is incomplete",
@@ -100,7 +109,7 @@ public final class HistoryCommand implements Callable<Integer> {
                         PastStates.keys(prefix),
                         since,
                         until,
-                        this::print,
+                        change -> print(change, author),
                         shell::note)
                     .run(replay.storage(), new LongSteps(shell::note)));
     shell.flush();
@@ -114,12 +123,12 @@ public final class HistoryCommand implements Callable<Integer> {
     return (result.gaps().isEmpty() ? ExitCode.DONE : ExitCode.DATA_UNUSABLE).number();
   }
 
-  private void print(PastChange change) {
-    if (by != null && !isBy(by, change.origin())) {
+  private void print(PastChange change, @Nullable AuthorFilter author) {
+    if (author != null && !author.selects(change)) {
       return;
     }
-    byte[] line =
-        ((json ? HistoryLines.json(change) : HistoryLines.text(change)) + "\n").getBytes(UTF_8);
+    String text = json || compact ? HistoryLines.json(change, compact) : HistoryLines.text(change);
+    byte[] line = (text + "\n").getBytes(UTF_8);
     shell.out().writeBytes(line);
     printed++;
     unflushedBytes += line.length;
@@ -127,10 +136,5 @@ public final class HistoryCommand implements Callable<Integer> {
       unflushedBytes = 0;
       shell.flush();
     }
-  }
-
-  private static boolean isBy(String who, PastChange.Origin origin) {
-    return !origin.isExpiry()
-        && (who.equals(origin.principal()) || who.equals(Long.toString(origin.session())));
   }
 }

@@ -10,6 +10,8 @@ import io.ratiskv.statemachine.core.map.Expiry;
 import io.ratiskv.statemachine.core.map.Value;
 import java.util.Arrays;
 import java.util.StringJoiner;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Formats the lines of {@code kv history}. {@code docs/internals/formats.md} specifies the JSON.
@@ -17,9 +19,12 @@ import java.util.StringJoiner;
 final class HistoryLines {
   private static final int SHOWN_VALUE_BYTES = 1000;
 
+  /** A compact line keeps previous values up to this length, such as that of a counter. */
+  private static final int SHORT_VALUE_BYTES = 32;
+
   private HistoryLines() {}
 
-  static String json(PastChange change) {
+  static String json(PastChange change, boolean isCompact) {
     PastChange.Origin origin = change.origin();
     Json line =
         new Json()
@@ -33,13 +38,23 @@ final class HistoryLines {
       line.put("principal", origin.principal()).put("session", origin.session());
     }
     Value value = change.value();
-    if (value != null) {
+    Value previous = change.previous();
+    boolean mayOmit = isCompact && previous != null && previous.length() > SHORT_VALUE_BYTES;
+    byte[] appended = mayOmit ? appended(change) : null;
+    if (appended != null) {
+      line.put("appended", appended);
+    } else if (value != null) {
       line.put("value", value.toByteArray());
     }
-    Value previous = change.previous();
     line.put("previousVersion", previous == null ? 0 : previous.version());
     if (previous != null) {
-      line.put("previousValue", previous.toByteArray());
+      if (appended == null) {
+        line.put("previousValue", previous.toByteArray());
+      } else {
+        CRC32C checksum = new CRC32C();
+        checksum.update(previous.toByteArray());
+        line.put("previousLength", previous.length()).put("previousCrc32c", checksum.getValue());
+      }
       Expiry expiry = previous.expiry();
       if (previous.isLeased()) {
         line.put("previousLeased", true);
@@ -64,10 +79,31 @@ final class HistoryLines {
       line.add(shown(change.value()));
     }
     line.add(change.previous() == null ? "(new)" : "(was " + shown(change.previous()) + ")");
+    boolean isCut = change.value() != null && change.value().length() > SHOWN_VALUE_BYTES;
+    byte[] appended = isCut ? appended(change) : null;
+    if (appended != null && appended.length > 0) {
+      line.add("(appended " + shown(appended) + ")");
+    }
     if (!origin.isExpiry()) {
       line.add("session " + origin.session());
     }
     return line.toString();
+  }
+
+  /**
+   * Returns what follows the previous value in the new one; null if that does not start with it.
+   */
+  private static byte @Nullable [] appended(PastChange change) {
+    Value value = change.value();
+    Value previous = change.previous();
+    if (value == null || previous == null || value.length() < previous.length()) {
+      return null;
+    }
+    byte[] bytes = value.toByteArray();
+    int start = previous.length();
+    return Arrays.equals(bytes, 0, start, previous.toByteArray(), 0, start)
+        ? Arrays.copyOfRange(bytes, start, bytes.length)
+        : null;
   }
 
   private static String type(PastChange change) {
@@ -78,7 +114,10 @@ final class HistoryLines {
   }
 
   private static String shown(Value value) {
-    byte[] bytes = value.toByteArray();
+    return shown(value.toByteArray());
+  }
+
+  private static String shown(byte[] bytes) {
     boolean isCut = bytes.length > SHOWN_VALUE_BYTES;
     String text = Printable.of(isCut ? Arrays.copyOf(bytes, SHOWN_VALUE_BYTES) : bytes);
     return '"' + text.replace("\"", "\\\"") + '"' + (isCut ? "... " + bytes.length + " bytes" : "");

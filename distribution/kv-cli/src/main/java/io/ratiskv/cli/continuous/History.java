@@ -42,8 +42,10 @@ public final class History {
    * Locates the points, which are both inclusive.
    *
    * @param since null for the oldest full backup
-   * @param until null for the end of the log. A later point means the same
-   * @throws PointException if the log does not cover a time
+   * @param until null for the end of the log. A later point means the same, but see {@link
+   *     HistoryBounds#checkUntil}
+   * @throws PointException if the log does not cover a time, or no full backup precedes {@code
+   *     since}
    */
   public History(
       BackupDirectory directory,
@@ -56,7 +58,11 @@ public final class History {
     this.directory = directory;
     this.keys = keys;
     this.listener = listener;
-    this.since = since == null ? null : Limit.of(directory, since, notes);
+    this.since = since == null ? null : HistoryBounds.since(directory, since, notes);
+    if (until != null) {
+      until.explain(notes);
+      HistoryBounds.checkUntil(directory, until);
+    }
     boolean isOpen = until == null || isAfterLog(directory, until.next());
     this.end = until == null || isOpen ? Limit.END : Limit.of(directory, until.next(), notes);
     this.endMillis = until != null && isOpen ? until.next().number() : Long.MAX_VALUE;

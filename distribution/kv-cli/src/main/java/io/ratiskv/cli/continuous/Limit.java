@@ -24,8 +24,11 @@ record Limit(long index, long version, String name) {
       return END;
     }
     if (!point.isTime()) {
-      return new Limit(Long.MAX_VALUE, point.number(), point.toString());
+      String advice = point.unixTimeAdvice();
+      String name = point + (advice == null ? "" : " (" + advice + ")");
+      return new Limit(Long.MAX_VALUE, point.number(), name);
     }
+    point.explain(notes);
     TimeSearch.Result found = TimeSearch.find(directory.logs(), point.number());
     String problem =
         switch (found.outcome()) {

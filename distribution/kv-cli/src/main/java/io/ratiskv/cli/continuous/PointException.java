@@ -58,6 +58,10 @@ public final class PointException extends IOException {
     return new PointException(String.join("; ", sentences));
   }
 
+  PointException withAdvice(String advice) {
+    return new PointException(getMessage() + "; " + advice);
+  }
+
   private static String pointAfter(Bound state) {
     String time = state.millis() == 0 ? "" : " (just after " + Point.format(state.millis()) + ")";
     return "version " + (state.version() + 1) + time;

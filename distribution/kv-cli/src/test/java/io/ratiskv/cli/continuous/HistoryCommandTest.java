@@ -84,6 +84,77 @@ class HistoryCommandTest {
   }
 
   @Test
+  void anAuthorsChangesIncludeTheExpiryOfItsValuesAndOfNoOthers() throws IOException {
+    cluster.entry(
+        cluster.batch(BILLING, put("own", "1", 1), put("taken", "2", 1)),
+        cluster.batch(SHOP, put("taken", "3", 1), put("other", "4", 1)));
+    cluster.write(put("later", "5"));
+
+    assertThat(cluster.kv("history", "--by", "client/billing").out())
+        .hasLineCount(3)
+        .contains("expire  own");
+  }
+
+  @Test
+  void aUnixTimeIsNoVersionButOtherNumbersBeyondTheEndAre() throws IOException {
+    cluster.write(put("a", "1"), put("a", "2"));
+
+    for (String time : List.of("1777896001", "1777896001000")) {
+      Run until = cluster.kv("history", "--until", time);
+      assertThat(until.exitCode()).isEqualTo(2);
+      assertThat(until.out()).isEmpty();
+      assertThat(
+              List.of(
+                  until.err(),
+                  cluster.kv("history", "--since", time).err(),
+                  cluster.exportError("--before", time)))
+          .allSatisfy(error -> assertThat(error).contains("12:00:01.000Z, write @1777896001"));
+    }
+    assertThat(versions("--until", "@1777896001")).containsExactly("1");
+    assertThat(cluster.kv("history", "--until", "@1777896001").err())
+        .containsOnlyOnce("'@1777896001' means 2026-05-04T12:00:01.000Z");
+    for (String version : List.of("3", "1000000000", "9999999999", "999999999999999999")) {
+      assertThat(versions("--until", version)).containsExactly("1", "2");
+    }
+  }
+
+  @Test
+  void aStartBeforeTheBackupNamesTheValueToUse() throws IOException {
+    cluster.write(put("a", "1"));
+
+    for (String since : List.of("0", "2026-05-04T11:00Z")) {
+      Run run = cluster.kv("history", "--since", since);
+      assertThat(run.exitCode()).isEqualTo(7);
+      assertThat(run.err()).contains("use --since 1 or");
+    }
+    assertThat(versions("--since", "1")).containsExactly("1");
+    assertThat(cluster.kv("history", "--since", "2026-05-04T13:00Z").err())
+        .doesNotContain("use --since");
+  }
+
+  @Test
+  void anAppendToALongValueShowsItsBytesAndItsCompactLineHasNoOthers() throws IOException {
+    String start = "x".repeat(2000);
+    cluster.write(
+        put("audit", start),
+        Recording.operation(Operation.Kind.APPEND, "audit")
+            .setValue(ByteString.copyFromUtf8("anna\n"))
+            .build(),
+        put("audit", "y".repeat(3000)));
+
+    assertThat(cluster.kv("history").out())
+        .containsOnlyOnce("appended")
+        .contains("... 2000 bytes)  (appended \"anna\\x0a\")  session 1");
+    List<String> full = cluster.kv("history", "--json").out().lines().toList();
+    List<String> compact = cluster.kv("history", "--compact").out().lines().toList();
+    assertThat(full.get(1)).contains("\"previousValue\":\"" + start).doesNotContain("appended");
+    assertThat(compact).hasSize(3).startsWith(full.get(0)).endsWith(full.get(2));
+    assertThat(compact.get(1))
+        .contains("\"appended\":\"anna", "\"previousLength\":2000,")
+        .doesNotContain("xx");
+  }
+
+  @Test
   void anEndAfterTheLastEntryStillAppliesToALogThatGrows() throws IOException {
     cluster.write(put("a", "1"));
     List<Long> versions = new ArrayList<>();

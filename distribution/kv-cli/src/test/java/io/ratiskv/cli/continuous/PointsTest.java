@@ -74,6 +74,12 @@ class PointsTest {
         "2026-05-04T12:00:02Z",
         "2026-05-04T14:00:02+02:00",
         "2026-05-04 14:00:01,500000000+02:00",
+        "2026-05-04 12:00:02 UTC",
+        "2026-05-04T12:00:02utc",
+        "2026-05-04 12:00:02 +0000 UTC",
+        "20260504T120002Z",
+        "@1777896002",
+        "@1777896001.500000000",
         "2026-05-04t07:00:02-0500",
         "2026-05-04 13:00:02 +01"
       })
@@ -84,12 +90,35 @@ class PointsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"2026-05-04T14:03", "2026-05-04", "14:03", "2026-02-30T14:03Z", "-1"})
+  @ValueSource(
+      strings = {
+        "2026-05-04T14:03",
+        "2026-05-04",
+        "14:03",
+        "2026-02-30T14:03Z",
+        "-1",
+        "@1777896002000",
+        "10M",
+        "20260504T120002",
+        "2026-05-04 14:03+02:00 UTC"
+      })
   void aTimeWithoutAnOffsetGetsAnErrorThatShowsTheForm(String time) {
     Run run = cluster.kv("export --backup", "--before=" + time);
 
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains(time, "such as 2026-05-04T14:03+02:00");
+  }
+
+  @Test
+  void aDurationCountsBackFromThePresentAndItsInstantIsPrinted() throws IOException {
+    cluster.wallMillis = System.currentTimeMillis() - 3_600_000;
+    cluster.write(put("a", "1"));
+    cluster.wallMillis = System.currentTimeMillis();
+    cluster.write(put("a", "2"));
+
+    assertThat(cluster.export("--before", "10m")).isEqualTo("a=1");
+    assertThat(cluster.kv("export --backup", "--before", "10m").err())
+        .containsPattern("'10m' means 20.*Z");
   }
 
   @Test
