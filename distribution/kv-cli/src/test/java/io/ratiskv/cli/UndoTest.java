@@ -90,6 +90,10 @@ class UndoTest {
 
   /** Waits until the backup has caught up, and returns the changes since the damage began. */
   private String damage() {
+    return damage("--json");
+  }
+
+  private String damage(String format) {
     String now = Long.toString(kv.put("marker", "").version() + 1);
     await()
         .atMost(Duration.ofMinutes(1))
@@ -97,8 +101,7 @@ class UndoTest {
             () ->
                 Run.kv("export", "marker", "--backup=" + directory, "--before=" + now).exitCode()
                     == 0);
-    return Run.kv("history", directory.toString(), prefix, "--json", "--since=" + damageStart)
-        .out();
+    return Run.kv("history", directory.toString(), prefix, format, "--since=" + damageStart).out();
   }
 
   private String contents() {
@@ -243,6 +246,46 @@ class UndoTest {
 
     assertThat(undo(damage()).out()).isEqualTo("2001 keys restored\n");
     assertThat(contents().equals(before)).isTrue();
+  }
+
+  @Test
+  void compactLinesUndoAppendsWhateverFollowedThemAndWhicheverLineIsTheFirst() {
+    String start = "x".repeat(2000);
+    put("appended", start, "deleted", start, "filtered", start, "replaced", start);
+    beginDamage();
+    kv.append(prefix + "filtered", "good");
+    String before = contents();
+    for (String key : List.of("appended", "deleted", "filtered", "replaced")) {
+      kv.append(prefix + key, "bad");
+      kv.append((prefix + key).getBytes(UTF_8), new byte[] {(byte) 0xff});
+    }
+    kv.delete(prefix + "deleted");
+    put("replaced", "y".repeat(3000));
+    kv.append(prefix + "replaced", "bad");
+    String damage = damage("--compact").replaceAll(".*\"appended\":\"good\".*\n", "");
+
+    Run edited = undo(damage.replaceFirst("Length\":2000", "Length\":1999"));
+    assertThat(edited.exitCode()).isEqualTo(2);
+    assertThat(edited.err()).contains("line 1", "previousLength", "Nothing was changed");
+    assertThat(undo(damage).out()).isEqualTo("4 keys restored\n");
+    assertThat(contents()).isEqualTo(before);
+    assertThat(undo(damage).out()).isEqualTo("0 keys restored, 4 already as before\n");
+    put("appended", "z".repeat(2000));
+    assertThat(undo(damage).exitCode()).isEqualTo(9);
+  }
+
+  @Test
+  void aKeyThatAWrongTtlHasRemovedComesBack() {
+    put("user", "anna");
+    beginDamage();
+    kv.put(prefix + "user", "cached", Expiry.after(Duration.ofMillis(1)));
+    await().atMost(Duration.ofMinutes(1)).until(() -> !kv.get(prefix + "user").found());
+    String damage = damage();
+
+    assertThat(undo(damage.lines().findFirst().orElseThrow()).err()).contains("'expire' line");
+    assertThat(undo(damage).out()).isEqualTo("1 key restored\n");
+    assertThat(contents()).isEqualTo("user=anna");
+    assertThat(kv.get(prefix + "user").expiresAfter()).isEmpty();
   }
 
   @Test

@@ -12,7 +12,10 @@ import java.util.function.Consumer;
 /**
  * One line of {@code kv history --json}, with what an undo needs.
  *
- * @param previous the key and its previous value; that value is empty if the key did not exist
+ * @param previous the key and its previous value; that value is empty if the key did not exist, or
+ *     if the line is compact
+ * @param previousBytes the length of the previous value; -1 if the key did not exist
+ * @param previousChecksum its CRC-32C if the line is compact, otherwise {@link #NO_CHECKSUM}
  * @param valueBytes the length of the new value; -1 if the key was deleted
  * @param previousVersion 0 if the key did not exist
  * @param expiryMillis when the previous value would have expired, in milliseconds since 1970;
@@ -20,13 +23,17 @@ import java.util.function.Consumer;
  */
 record ChangeLine(
     Row previous,
+    int previousBytes,
+    long previousChecksum,
     long version,
+    boolean isExpiry,
     int valueBytes,
     long previousVersion,
     boolean wasLeased,
     long expiryMillis,
     String epoch) {
   static final long NEVER = Long.MAX_VALUE;
+  static final long NO_CHECKSUM = -1;
 
   private static final Set<String> FIELDS =
       Set.of(
@@ -42,6 +49,10 @@ record ChangeLine(
           "previousVersion",
           "previousValue",
           "previousValueBase64",
+          "appended",
+          "appendedBase64",
+          "previousLength",
+          "previousCrc32c",
           "previousLeased",
           "previousExpiresAfterMillis",
           "epoch");
@@ -73,17 +84,58 @@ record ChangeLine(
       throw fields.bad("\"type\" must be put, delete or expire, got \"%.40s\"".formatted(type));
     }
     boolean isPut = type.equals("put");
+    if (fields.has("appended")
+        || fields.has("appendedBase64")
+        || fields.has("previousLength")
+        || fields.has("previousCrc32c")) {
+      if (!isPut || previousVersion == 0) {
+        throw fields.bad("only a put of an existing key can have the fields of an append");
+      }
+      return ofAppend(fields, version, previousVersion);
+    }
     byte[] value = bytes(fields, "value", isPut, "the type is " + type);
     byte[] previous =
         bytes(fields, "previousValue", previousVersion != 0, "\"previousVersion\" is 0");
     return new ChangeLine(
         new Row(fields.line(), fields.textOrBase64("key"), previous, 0),
+        previousVersion == 0 ? -1 : previous.length,
+        NO_CHECKSUM,
         version,
+        type.equals("expire"),
         isPut ? value.length : -1,
         previousVersion,
         wasLeased(fields),
         expiryMillis(fields),
         fields.text("epoch"));
+  }
+
+  private static ChangeLine ofAppend(JsonFields fields, long version, long previousVersion) {
+    int appended = fields.textOrBase64("appended").length;
+    var unused = bytes(fields, "value", false, "it has \"appended\"");
+    byte[] none = bytes(fields, "previousValue", false, "it has \"appended\"");
+    int length = (int) required(fields, "previousLength", Limits.MAX_VALUE_BYTES);
+    return new ChangeLine(
+        new Row(fields.line(), fields.textOrBase64("key"), none, 0),
+        length,
+        required(fields, "previousCrc32c", 0xffff_ffffL),
+        version,
+        false,
+        length + appended,
+        previousVersion,
+        wasLeased(fields),
+        expiryMillis(fields),
+        fields.text("epoch"));
+  }
+
+  private static long required(JsonFields fields, String name, long max) {
+    if (!fields.has(name)) {
+      throw fields.bad("\"" + name + "\" is missing, although the line has \"appended\"");
+    }
+    long number = fields.number(name);
+    if (number < 0 || number > max) {
+      throw fields.bad("\"%s\" must be from 0 to %d, got %d".formatted(name, max, number));
+    }
+    return number;
   }
 
   private static byte[] bytes(JsonFields fields, String name, boolean isExpected, String whyNot) {
@@ -130,10 +182,5 @@ record ChangeLine(
 
   byte[] key() {
     return previous.key();
-  }
-
-  /** Returns the key's version after this change; 0 if it was deleted. */
-  long resultingVersion() {
-    return valueBytes < 0 ? 0 : version;
   }
 }

@@ -107,6 +107,8 @@ public final class ImportCommand extends DataCommand {
       return ExitCode.DONE.number();
     } catch (BadFileException e) {
       throw rejected(name() + ", " + e.getMessage(), e);
+    } catch (TemporaryFileException e) {
+      throw rejected(String.valueOf(e.getMessage()), e);
     } catch (NoSuchFileException e) {
       throw rejected("no such file: " + e.getFile(), e);
     } catch (IOException | UncheckedIOException e) {

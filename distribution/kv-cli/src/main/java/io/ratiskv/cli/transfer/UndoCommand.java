@@ -5,20 +5,19 @@ import io.ratiskv.cli.connection.LeaderCalls;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.Count;
 import io.ratiskv.cli.console.ExitCode;
-import io.ratiskv.cli.console.Printable;
 import io.ratiskv.cli.console.Shell;
-import io.ratiskv.cli.transfer.UndoPass.Verdict;
-import io.ratiskv.cli.transfer.UndoPlan.Target;
-import io.ratiskv.client.GetResult;
+import io.ratiskv.cli.transfer.KeyStates.State;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,10 +30,12 @@ import picocli.CommandLine.Parameters;
     header = "Reverses changes that 'kv history --json' printed.",
     description = {
       "Each key gets back the value and the TTL that it had before its first change in the file."
-          + " Every write is conditional, so a later write is never overwritten. Keys with a lease"
-          + " are skipped.",
+          + " Every write is conditional on the key's version. Keys with a lease are skipped.",
       "If any key has changed since, the command lists those keys, changes nothing and exits with"
-          + " 9. An undo is not atomic, but running it again finishes it."
+          + " 9. That includes a key that another writer has put back without the rest of its"
+          + " transaction. It cannot see a later change of only a TTL, or that a deleted key was"
+          + " created and deleted again.",
+      "An undo is not atomic, but running it again with the same lines finishes it."
     },
     footer = {
       "",
@@ -55,7 +56,9 @@ public final class UndoCommand implements Callable<Integer> {
 
   @Option(
       names = "--skip-changed",
-      description = "Leave the keys that have changed since as they are, and restore the others.")
+      description =
+          "Leave the keys that have changed since as they are, and restore the others."
+              + " Names each transaction that is restored only in part.")
   private boolean skipsChanged;
 
   @Option(names = "--dry-run", description = "Only report what would be done.")
@@ -74,11 +77,10 @@ public final class UndoCommand implements Callable<Integer> {
     if (isInput && shell.inputIsTerminal()) {
       throw rejected("specify a file, or pipe the output of 'kv history --json'", null);
     }
-    // The lines are read several times, so a private copy keeps them from changing.
-    try (InputStream file = isInput ? null : Files.newInputStream(path);
-        TemporaryCopy copy = TemporaryCopy.of(file == null ? shell.in() : file)) {
-      Progress progress = new Progress(shell, lines -> "validated " + lines + " lines so far");
-      return undo(UndoPlan.of(text(copy.path(), name), progress), name).number();
+    try (EarlierValues values = new EarlierValues()) {
+      return undo(plan(isInput, name, values), name).number();
+    } catch (TemporaryFileException e) {
+      throw rejected(String.valueOf(e.getMessage()), e);
     } catch (BadFileException e) {
       throw rejected(name + ", " + e.getMessage(), e);
     } catch (NoSuchFileException e) {
@@ -91,6 +93,18 @@ public final class UndoCommand implements Callable<Integer> {
           "the keys do not fit in a heap of %d MiB. Set -Xmx in KV_JAVA_OPTS, and run the undo again"
               .formatted(Runtime.getRuntime().maxMemory() >> 20),
           e);
+    }
+  }
+
+  private UndoPlan plan(boolean isInput, String name, EarlierValues values) throws IOException {
+    Progress progress = new Progress(shell, lines -> "validated " + lines + " lines so far");
+    if (!isInput && Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) {
+      return UndoPlan.of(text(path, name), values, progress);
+    }
+    // Finding the encoding takes a read of its own, which a pipe does not allow.
+    try (InputStream pipe = isInput ? null : Files.newInputStream(path);
+        TemporaryCopy copy = TemporaryCopy.of(pipe == null ? shell.in() : pipe)) {
+      return UndoPlan.of(text(copy.path(), name), values, progress);
     }
   }
 
@@ -108,34 +122,36 @@ public final class UndoCommand implements Callable<Integer> {
     return new CommandException(ExitCode.USAGE, message + ". Nothing was changed", cause);
   }
 
-  private ExitCode undo(UndoPlan plan, String name) throws IOException {
+  private ExitCode undo(UndoPlan plan, String name) {
     if (plan.keys() == 0) {
       shell.note("warning: " + name + " has no changes");
       return ExitCode.DONE;
     }
+    UndoSteps steps = new UndoSteps(plan);
     try (KvClient kv = client.builder(TIMEOUT).rejectClusterReset(true).build()) {
       checkEpoch(plan);
-      UndoPass check = new UndoPass(kv, false, progress("checked", plan), this::list);
-      run(check, plan);
-      boolean isBlocked = check.count(Verdict.CHANGED) > 0 && !skipsChanged;
-      if (dryRun || isBlocked) {
-        shell.say(summary(check, isBlocked && !dryRun ? "could be restored" : "would be restored"));
-        if (isBlocked) {
-          shell.note("nothing was changed: --skip-changed restores the keys that have not changed");
-        }
-        return isBlocked && !dryRun ? ExitCode.CONDITION_FAILED : ExitCode.DONE;
+      KeyStates states = check(kv, plan, steps);
+      UndoReport report = new UndoReport(shell, plan, states);
+      report.listChanged();
+      if (states.countChanged() > 0 && !skipsChanged) {
+        report.summarize(dryRun ? "would be restored" : "could be restored");
+        shell.note("nothing was changed: --skip-changed restores the keys that have not changed");
+        return dryRun ? ExitCode.DONE : ExitCode.CONDITION_FAILED;
       }
-      // The client is connected now, and stays with its epoch.
-      checkEpoch(plan);
-      UndoPass write = new UndoPass(kv, true, progress("finished", plan), this::changedMeanwhile);
-      run(write, plan);
-      shell.say(summary(write, "restored"));
+      // Before the writes, because a run after an interruption may no longer see the reason.
+      report.namePartialTransactions(dryRun ? "would be restored" : "is restored");
+      if (!dryRun) {
+        // The client is connected now, and stays with its epoch.
+        checkEpoch(plan);
+        write(kv, plan, steps, states, report);
+      }
+      report.summarize(dryRun ? "would be restored" : "restored");
       return ExitCode.DONE;
     }
   }
 
-  private Progress progress(String done, UndoPlan plan) {
-    return new Progress(shell, keys -> done + " " + keys + " of " + plan.keys() + " keys");
+  private IntConsumer progress(String done, long all) {
+    return new Progress(shell, keys -> done + " " + keys + " of " + all + " keys")::add;
   }
 
   private void checkEpoch(UndoPlan plan) {
@@ -152,38 +168,50 @@ public final class UndoCommand implements Callable<Integer> {
     }
   }
 
-  private static void run(UndoPass pass, UndoPlan plan) throws IOException {
+  private KeyStates check(KvClient kv, UndoPlan plan, UndoSteps steps) {
     try {
-      pass.run(plan);
+      KeyStates states = KeyStates.read(kv, plan, progress("checked", plan.keys()));
+      EarlierUndo.markOtherWriters(plan, steps, states);
+      return states;
     } catch (KvException e) {
-      throw stopped(pass, CommandException.reason(e), e);
-    } catch (ChangedMeanwhile e) {
-      throw stopped(pass, String.valueOf(e.getMessage()), e);
+      throw notApplied(CommandException.reason(e), e);
     }
   }
 
-  private static CommandException stopped(UndoPass pass, String reason, Exception cause) {
+  private void write(
+      KvClient kv, UndoPlan plan, UndoSteps steps, KeyStates states, UndoReport report) {
+    IntConsumer onChanged =
+        key -> {
+          if (!skipsChanged) {
+            throw new ChangedMeanwhile(Row.describe(plan.name(key)) + " changed during the undo");
+          }
+          report.list(key);
+        };
+    IntConsumer progress = progress("finished", states.count(State.DAMAGED));
+    UndoPass pass = new UndoPass(kv, plan, steps, states, progress, onChanged);
+    try {
+      pass.run();
+    } catch (KvException e) {
+      throw stopped(pass, states, CommandException.reason(e), e);
+    } catch (ChangedMeanwhile | TemporaryFileException e) {
+      throw stopped(pass, states, String.valueOf(e.getMessage()), e);
+    }
+    report.namePartialTransactions("is restored");
+  }
+
+  private static CommandException stopped(
+      UndoPass pass, KeyStates states, String reason, Exception cause) {
     return pass.mayHaveWritten()
         ? new CommandException(
             ExitCode.UNKNOWN,
             "the undo stopped after restoring %s, and can be run again: %s"
-                .formatted(Count.of(pass.count(Verdict.RESTORE), "key"), reason),
+                .formatted(Count.of(states.count(State.RESTORED), "key"), reason),
             cause)
-        : new CommandException(ExitCode.NOT_APPLIED, reason + ". Nothing was changed", cause);
+        : notApplied(reason, cause);
   }
 
-  private void list(Target target, GetResult current) {
-    String how = current.found() ? "now has version " + current.version() : "now deleted";
-    if (target.expectedVersion() == UndoPlan.NO_VERSION) {
-      how = "a change between two of its lines is not in the file";
-    }
-    shell.out().println("changed since: " + Printable.of(target.first().key()) + "  (" + how + ")");
-  }
-
-  private void changedMeanwhile(Target target, GetResult current) {
-    if (!skipsChanged) {
-      throw new ChangedMeanwhile(Row.describe(target.first().key()) + " changed during the undo");
-    }
+  private static CommandException notApplied(String reason, Exception cause) {
+    return new CommandException(ExitCode.NOT_APPLIED, reason + ". Nothing was changed", cause);
   }
 
   private static final class ChangedMeanwhile extends RuntimeException {
@@ -192,19 +220,5 @@ public final class UndoCommand implements Callable<Integer> {
     ChangedMeanwhile(String message) {
       super(message);
     }
-  }
-
-  private static String summary(UndoPass pass, String restored) {
-    return Count.of(pass.count(Verdict.RESTORE), "key")
-        + " "
-        + restored
-        + part(pass.count(Verdict.DONE), "already as before")
-        + part(pass.count(Verdict.EXPIRED), "expired and not revived")
-        + part(pass.count(Verdict.CHANGED), "changed since")
-        + part(pass.count(Verdict.LEASED), "with a lease");
-  }
-
-  private static String part(long keys, String text) {
-    return keys == 0 ? "" : ", " + keys + " " + text;
   }
 }

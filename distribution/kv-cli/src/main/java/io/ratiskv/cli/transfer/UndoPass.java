@@ -1,166 +1,161 @@
 package io.ratiskv.cli.transfer;
 
-import io.ratiskv.cli.transfer.UndoPlan.Target;
+import io.ratiskv.cli.transfer.KeyStates.State;
 import io.ratiskv.client.Expiry;
-import io.ratiskv.client.GetResult;
 import io.ratiskv.client.If;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Outcome;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.protocol.Limits;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
-import java.util.function.BiConsumer;
+import java.util.function.IntConsumer;
 
 /**
- * Compares each key of an {@link UndoPlan} with the cluster, and optionally restores it. Works in
- * groups of keys, with one read and one conditional transaction for each. Not thread-safe.
+ * Restores the damaged keys of an {@link UndoPlan}, with conditional transactions of whole {@link
+ * UndoSteps}. The steps that free space go first, so that it works in a full store. Not
+ * thread-safe.
  */
 final class UndoPass {
-  /** A key takes up to two conditions and two operations. */
-  private static final int GROUP_KEYS = 250;
-
-  private static final int GROUP_BYTES = 256 << 10;
-
-  enum Verdict {
-    RESTORE,
-    /** The key already has its earlier value, as it does after an undo. */
-    DONE,
-    /** The key is gone, and its earlier TTL has run out. */
-    EXPIRED,
-    CHANGED,
-    /** The key has a lease, or had one before the changes. */
-    LEASED
-  }
+  /** The damaged keys of a step, and whether they are all that an undo writes in their group. */
+  @SuppressWarnings("ArrayRecordComponent") // Steps are never compared.
+  private record Step(int[] keys, boolean isWholeGroup) {}
 
   private final KvClient kv;
-  private final boolean writes;
-  private final Progress progress;
-  private final BiConsumer<Target, GetResult> onChanged;
-  private final long[] counts = new long[Verdict.values().length];
-  private final List<Target> group = new ArrayList<>();
-  private long groupBytes;
+  private final UndoPlan plan;
+  private final UndoSteps steps;
+  private final KeyStates states;
+  private final IntConsumer progress;
+  private final IntConsumer onChanged;
+
+  /** The keys that are in the next commit, or were in an earlier one. */
+  private final BitSet taken = new BitSet();
+
+  private final List<Step> pending = new ArrayList<>();
+  private int pendingKeys;
+  private long pendingBytes;
   private boolean mayHaveWritten;
 
   /**
-   * Creates a pass.
+   * Creates a pass. An exception from a callback ends it between two commits.
    *
-   * @param onChanged receives each key that has changed since, with its current state
+   * @param states the result of the check, which the pass keeps up to date
+   * @param progress receives the number of keys after each commit
+   * @param onChanged receives each key that has changed since the check, before the rest of its
+   *     step is written
    */
   UndoPass(
-      KvClient kv, boolean writes, Progress progress, BiConsumer<Target, GetResult> onChanged) {
+      KvClient kv,
+      UndoPlan plan,
+      UndoSteps steps,
+      KeyStates states,
+      IntConsumer progress,
+      IntConsumer onChanged) {
     this.kv = kv;
-    this.writes = writes;
+    this.plan = plan;
+    this.steps = steps;
+    this.states = states;
     this.progress = progress;
     this.onChanged = onChanged;
   }
 
   /** Handles all keys. Throws the {@link KvException} of a failed call. */
-  void run(UndoPlan plan) throws IOException {
-    plan.forEach(this::add);
+  void run() {
+    steps.forEachGroup(group -> take(group, false));
+    steps.forEachGroup(group -> take(group, true));
     flush();
-  }
-
-  @SuppressWarnings("EnumOrdinal")
-  long count(Verdict verdict) {
-    return counts[verdict.ordinal()];
   }
 
   boolean mayHaveWritten() {
     return mayHaveWritten;
   }
 
-  private void add(Target target) {
-    ChangeLine line = target.first();
-    long bytes = 4L * line.key().length + line.previous().value().length + line.valueBytes();
-    if (group.size() == GROUP_KEYS || groupBytes + bytes > GROUP_BYTES) {
+  private void take(int[] group, boolean mayGrow) {
+    if (!hasWork(group, mayGrow)) {
+      return;
+    }
+    List<int[]> all = steps.of(group);
+    for (int[] step : all) {
+      int[] keys = Arrays.stream(step).filter(this::isWaiting).toArray();
+      if (!mayGrow && Arrays.stream(keys).mapToLong(states::growthBytes).sum() > 0) {
+        return;
+      }
+      add(new Step(keys, all.size() == 1 && keys.length == step.length));
+    }
+  }
+
+  private boolean hasWork(int[] group, boolean mayGrow) {
+    for (int key : group) {
+      if (isWaiting(key) && (mayGrow || states.growthBytes(key) <= 0)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean isWaiting(int key) {
+    return states.isDamaged(key) && !taken.get(key);
+  }
+
+  private void add(Step step) {
+    long bytes = 0;
+    for (int key : step.keys()) {
+      taken.set(key);
+      bytes += steps.commitBytes(key);
+    }
+    if (pendingKeys + step.keys().length > UndoSteps.MAX_COMMIT_KEYS
+        || pendingBytes + bytes > UndoSteps.USUAL_COMMIT_BYTES) {
       flush();
     }
-    group.add(target);
-    groupBytes += bytes;
+    pending.add(step);
+    pendingKeys += step.keys().length;
+    pendingBytes += bytes;
   }
 
   private void flush() {
+    int[] keys = pending.stream().flatMapToInt(step -> Arrays.stream(step.keys())).toArray();
     // A failed condition means that a key has just changed, so the next round excludes it.
-    List<Target> left = restorable(group);
-    while (writes && !left.isEmpty() && !commit(left)) {
-      left = restorable(left);
+    while (keys.length > 0 && !commit(keys)) {
+      states.refresh(keys, read -> {});
+      pending.forEach(this::markOtherWriters);
+      Arrays.stream(keys).filter(key -> states.of(key).isChanged()).forEach(onChanged);
+      keys = Arrays.stream(keys).filter(states::isDamaged).toArray();
     }
-    add(Verdict.RESTORE, left.size());
-    group.clear();
-    groupBytes = 0;
+    Arrays.stream(keys).forEach(key -> states.set(key, State.RESTORED));
+    if (pendingKeys > 0) {
+      progress.accept(pendingKeys);
+    }
+    pending.clear();
+    pendingKeys = 0;
+    pendingBytes = 0;
   }
 
-  @SuppressWarnings("EnumOrdinal")
-  private void add(Verdict verdict, int keys) {
-    counts[verdict.ordinal()] += keys;
-    progress.add(keys);
+  /** This pass has not written the step, so a key may be back only with its whole group. */
+  private void markOtherWriters(Step step) {
+    if (!step.isWholeGroup() || states.any(step.keys(), State.DAMAGED)) {
+      Arrays.stream(step.keys())
+          .filter(key -> states.of(key) == State.BACK)
+          .forEach(key -> states.set(key, State.CHANGED_BACK));
+    }
   }
 
-  /** Returns the keys that can be restored, and counts the others. */
-  private List<Target> restorable(List<Target> targets) {
-    List<GetResult> current =
-        targets.isEmpty()
-            ? List.of()
-            : kv.getAllBinary(targets.stream().map(target -> target.first().key()).toList());
-    List<Target> restorable = new ArrayList<>();
-    for (int i = 0; i < targets.size(); i++) {
-      Verdict verdict = judge(targets.get(i), current.get(i));
-      if (verdict == Verdict.RESTORE) {
-        restorable.add(targets.get(i));
-      } else {
-        add(verdict, 1);
-      }
-      if (verdict == Verdict.CHANGED) {
-        onChanged.accept(targets.get(i), current.get(i));
-      }
-    }
-    return restorable;
-  }
-
-  private static Verdict judge(Target target, GetResult current) {
-    ChangeLine first = target.first();
-    if (first.wasLeased() || current.leased()) {
-      return Verdict.LEASED;
-    }
-    boolean shouldExist = ttlMillis(first) > 0;
-    if (!shouldExist && !current.found()) {
-      return first.previousVersion() == 0 ? Verdict.DONE : Verdict.EXPIRED;
-    }
-    // The version comes first, because a change may have replaced only the TTL.
-    if (current.version() == target.expectedVersion()) {
-      return Verdict.RESTORE;
-    }
-    boolean isRestored =
-        shouldExist
-            && current.found()
-            && Arrays.equals(current.value(), first.previous().value())
-            && current.expiresAfter().isEmpty() == (first.expiryMillis() == ChangeLine.NEVER);
-    return isRestored ? Verdict.DONE : Verdict.CHANGED;
-  }
-
-  /** Returns how long the key would still live without its changes; 0 or less if it would not. */
-  private static long ttlMillis(ChangeLine first) {
-    return first.previousVersion() == 0 ? 0 : first.expiryMillis() - System.currentTimeMillis();
-  }
-
-  private boolean commit(List<Target> targets) {
+  private boolean commit(int[] keys) {
     Transaction transaction = new Transaction();
-    for (Target target : targets) {
-      ChangeLine first = target.first();
-      transaction.when(first.key(), If.version(target.expectedVersion()), If.notLeased());
-      long ttlMillis = ttlMillis(first);
+    for (int key : keys) {
+      byte[] name = plan.name(key);
+      transaction.when(name, If.version(plan.expectedVersion(key)), If.notLeased());
+      long ttlMillis = plan.ttlMillis(key);
       if (ttlMillis <= 0) {
-        transaction.delete(first.key());
-      } else if (first.expiryMillis() == ChangeLine.NEVER) {
-        transaction.put(first.key(), first.previous().value());
-      } else {
+        transaction.delete(name);
+      } else if (plan.hadTtl(key)) {
         Duration ttl = Duration.ofMillis(Math.min(ttlMillis, Limits.MAX_EXPIRY_MILLIS));
-        transaction.put(first.key(), first.previous().value(), Expiry.after(ttl));
+        transaction.put(name, plan.earlierValue(key), Expiry.after(ttl));
+      } else {
+        transaction.put(name, plan.earlierValue(key));
       }
     }
     try {

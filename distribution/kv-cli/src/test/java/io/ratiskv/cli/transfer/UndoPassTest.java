@@ -1,44 +1,248 @@
 package io.ratiskv.cli.transfer;
 
+import static io.ratiskv.cli.transfer.Damage.NONE;
+import static io.ratiskv.cli.transfer.Damage.keys;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ratiskv.cli.console.Shell;
-import io.ratiskv.client.KvClient;
+import io.ratiskv.cli.Run;
+import io.ratiskv.client.Expiry;
+import io.ratiskv.client.Lease;
+import io.ratiskv.client.LimitExceededException;
+import io.ratiskv.client.Transaction;
 import io.ratiskv.testing.Slow;
-import io.ratiskv.testkit.KvClusterExtension;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Undoes transactions beside other writers, across interruptions, and in a full store. */
 @Slow
-@ExtendWith(KvClusterExtension.class)
 class UndoPassTest {
-  private static String damage(KvClient kv, String key) {
-    long before = kv.put(key, "good").version();
-    return """
-    {"key":"%s","version":%d,"type":"put","value":"bad","previousVersion":%d,\
-    "previousValue":"good","epoch":"1"}
-    """
-        .formatted(key, kv.put(key, "bad").version(), before);
+  private static Damage damage;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) {
+    damage = new Damage(directory);
+  }
+
+  @AfterAll
+  static void stop() {
+    damage.close();
+  }
+
+  @BeforeEach
+  void reset() {
+    damage.reset();
+  }
+
+  private static boolean undoWithRace(boolean skipsChanged, int afterCommits, Runnable write)
+      throws IOException {
+    return damage.undoWhile(
+        skipsChanged,
+        commits -> {
+          if (commits == afterCommits) {
+            write.run();
+          }
+          return true;
+        });
+  }
+
+  private static void assertRefused(String listed) {
+    Map<String, String> before = damage.contents();
+    Run run = damage.undo();
+    assertThat(run.exitCode()).as(run.err()).isEqualTo(9);
+    assertThat(run.out()).contains("changed since: " + listed);
+    assertThat(damage.contents()).isEqualTo(before);
+  }
+
+  /** Interrupts the undo after each commit until it is complete, and returns the runs it took. */
+  private static int undoCommitByCommit(Runnable betweenRuns) throws IOException {
+    int runs = 1;
+    for (; !damage.undoWhile(false, commits -> commits == 0); runs++) {
+      assertThat(runs).as("runs that were refused or interrupted").isLessThan(40);
+      betweenRuns.run();
+    }
+    return runs;
+  }
+
+  private static long badTransfer() {
+    damage.good(Map.of("anna", "100", "ben", "100"));
+    return damage.bad(Map.of("anna", "90", "ben", "110"));
   }
 
   @Test
-  void aWriteBetweenTheReadAndTheCommitOfAnUndoIsNotOverwritten(KvClient kv, @TempDir Path folder)
-      throws IOException {
-    String lines = damage(kv, "raced") + damage(kv, "calm") + damage(kv, "changed");
-    kv.put("changed", "later");
-    TextFile file = TextFile.of(Files.writeString(folder.resolve("lines"), lines), null);
-    Progress progress = new Progress(Shell.ofProcess(), keys -> "");
+  void aWriteBetweenTheReadAndTheCommitOfAnUndoIsNotOverwritten() throws IOException {
+    badTransfer();
 
-    // The pass reports the changed key after it has read the group, and before it commits.
-    UndoPass pass = new UndoPass(kv, true, progress, (target, current) -> kv.put("raced", "later"));
-    pass.run(UndoPlan.of(file, progress));
+    assertThat(undoWithRace(true, 0, () -> damage.kv.put("anna", "later"))).isTrue();
 
-    assertThat(kv.get("raced").valueAsString()).isEqualTo("later");
-    assertThat(kv.get("calm").valueAsString()).isEqualTo("good");
-    assertThat(pass.count(UndoPass.Verdict.CHANGED)).isEqualTo(2);
+    assertThat(damage.contents()).isEqualTo(Map.of("anna", "later", "ben", "100"));
+  }
+
+  @Test
+  void aKeyThatGetsALeaseBetweenTheReadAndTheCommitIsNotOverwritten() throws IOException {
+    badTransfer();
+    try (Lease lease = damage.kv.lease(Duration.ofMinutes(5))) {
+      assertThat(undoWithRace(true, 0, () -> damage.kv.expire("anna", lease))).isTrue();
+
+      assertThat(damage.contents()).isEqualTo(Map.of("anna", "90", "ben", "100"));
+      assertThat(damage.kv.get("anna").leased()).isTrue();
+    }
+  }
+
+  @Test
+  void aDepositOfTheSameAmountBlocksTheUndoAndSkippingItNamesTheTransaction() {
+    long version = badTransfer();
+    damage.bad(Map.of("junk/1", "x", "junk/2", "x"));
+    damage.kv.increment("anna", 10);
+
+    assertRefused("anna");
+
+    Run skipped = damage.undo("--skip-changed");
+    assertThat(skipped.out()).endsWith("3 keys restored, 1 changed since\n");
+    assertThat(skipped.err())
+        .containsOnlyOnce("only in part")
+        .contains("version " + version + " is restored only in part, without anna");
+  }
+
+  @Test
+  void aDepositOfTheSameAmountDuringTheUndoStopsIt() throws IOException {
+    badTransfer();
+
+    assertThat(undoWithRace(false, 0, () -> damage.kv.increment("anna", 10))).isFalse();
+
+    assertThat(damage.contents()).isEqualTo(Map.of("anna", "100", "ben", "110"));
+  }
+
+  @Test
+  void anUndoThatAnotherOneOvertakesCompletes() throws IOException {
+    badTransfer();
+
+    assertThat(undoWithRace(false, 0, () -> damage.undo())).isTrue();
+  }
+
+  @Test
+  void transactionsBelongTogetherEvenIfTheKeyThatTheyShareIsGone() {
+    damage.good(Map.of("anna", "100", "ben", "100"));
+    damage.bad(Map.of("anna", "90", "payment", "10"));
+    damage.bad(Map.of("payment", NONE, "ben", "110"));
+    assertThat(damage.undo("--dry-run").out()).doesNotContain("changed");
+
+    damage.kv.increment("anna", 10);
+
+    assertRefused("anna");
+  }
+
+  @Test
+  void aConsumerOfALargeTransactionsJobsIsNotTakenForAnUndo() {
+    damage.bad(keys("jobs/", 0, 600, "x"));
+
+    for (int consumed : new int[] {1, 251, 256, 502, 599}) {
+      damage.good(keys("jobs/", 0, consumed, NONE));
+      assertRefused("jobs/");
+    }
+  }
+
+  @Test
+  void separateDepositsToAllKeysOfACommitAreNotTakenForAnUndo() {
+    damage.good(keys("accounts/", 0, 300, "20"));
+    damage.bad(keys("accounts/", 0, 300, "10"));
+
+    for (int i = 0; i < 250; i += 50) {
+      damage.good(keys("accounts/", i, i + 50, "20"));
+    }
+    assertRefused("accounts/1000");
+    damage.good(keys("accounts/", 250, 251, "20"));
+    assertRefused("accounts/1000");
+  }
+
+  @Test
+  void aLargeValueThatIsPutBackIsNotTakenForAnUndo() {
+    damage.good(keys("pages/", 0, 2, "a".repeat(200_000)));
+    damage.bad(keys("pages/", 0, 2, "b".repeat(200_000)));
+    damage.good(keys("pages/", 0, 1, "a".repeat(200_000)));
+
+    assertRefused("pages/1000");
+  }
+
+  @Test
+  void theLastKeyOfALargeTransactionThatIsPutBackDuringTheUndoStopsIt() throws IOException {
+    String page = "a".repeat(600_000);
+    damage.good(Map.of("a", page));
+    damage.good(Map.of("b", page));
+    damage.bad(Map.of("a", "", "b", ""));
+
+    assertThat(undoWithRace(false, 1, () -> damage.kv.put("b", page))).isFalse();
+  }
+
+  @Test
+  void aFullStoreIsRepairedThoughTheUndoIsInterruptedAfterEveryCommit() throws IOException {
+    String value = "x".repeat(2000);
+    damage.good(keys("a/", 0, 400, value));
+    damage.good(keys("b/", 0, 400, value));
+    Map<String, String> before = damage.contents();
+    damage.bad(keys("a/", 0, 400, NONE));
+    Map<String, String> moved = keys("b/", 0, 400, NONE);
+    moved.putAll(keys("c/", 0, 400, value));
+    damage.bad(moved);
+    try {
+      for (int i = 0; ; i++) {
+        damage.bad(Map.of("c/1000", "" + i, "junk/" + i, "x".repeat(100_000)));
+      }
+    } catch (LimitExceededException e) {
+      assertThat(e).hasMessageContaining("max-data");
+    }
+    Random random = new Random(1);
+
+    assertThat(undoCommitByCommit(() -> Collections.shuffle(damage.lines, random)))
+        .isGreaterThan(5);
+
+    assertThat(damage.contents()).isEqualTo(before);
+  }
+
+  @Test
+  void theLargestStepOfKeysWithTtlsFitsInOneCommit() throws IOException {
+    Transaction fill = new Transaction();
+    keys("k".repeat(996), 0, UndoSteps.MAX_COMMIT_KEYS, "v".repeat(256))
+        .forEach((key, value) -> fill.put(key, value, Expiry.after(Duration.ofDays(9999))));
+    damage.kv.commit(fill);
+    Map<String, String> before = damage.contents();
+    damage.bad(keys("k".repeat(996), 0, UndoSteps.MAX_COMMIT_KEYS, "bad"));
+
+    assertThat(damage.undoWhile(false, commits -> commits <= 1)).isTrue();
+
+    assertThat(damage.contents()).isEqualTo(before);
+  }
+
+  @Test
+  void anUndoThatAnOlderReleaseBeganInTheOrderOfTheFileIsFinished() throws IOException {
+    damage.good(keys("a/", 0, 1000, "good"));
+    Map<String, String> before = damage.contents();
+    damage.bad(keys("a/", 0, 249, "bad"));
+    damage.bad(keys("a/", 249, 1000, "bad"));
+    damage.good(keys("a/", 0, 250, "good"));
+
+    assertThat(undoCommitByCommit(() -> {})).isGreaterThan(2);
+
+    assertThat(damage.contents()).isEqualTo(before);
+  }
+
+  @Test
+  void aDepositAfterAnInterruptionBlocksTheRestOfTheUndo() throws IOException {
+    damage.good(keys("a/", 0, 600, "20"));
+    damage.bad(keys("a/", 0, 600, "10"));
+    assertThat(damage.undoWhile(false, commits -> commits == 0)).isFalse();
+
+    damage.kv.increment("a/1251", 10);
+
+    assertRefused("a/1251");
+    assertThat(damage.undo().out()).endsWith("251 already as before, 1 changed since\n");
   }
 }
