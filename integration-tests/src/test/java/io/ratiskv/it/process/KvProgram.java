@@ -62,8 +62,7 @@ final class KvProgram {
   static Result run(String... arguments) throws IOException {
     Path output = Files.createTempFile("kv-", ".out");
     try {
-      Process process =
-          start(command(classPath(), FeatureLevel.NEWEST, List.of(arguments)), output);
+      Process process = start(output, arguments);
       boolean ended = process.waitFor(2, TimeUnit.MINUTES);
       process.destroyForcibly().waitFor();
       String printed = Files.readString(output);
@@ -78,8 +77,9 @@ final class KvProgram {
     }
   }
 
-  private static Process start(List<String> command, Path output) throws IOException {
-    return new ProcessBuilder(command)
+  /** Starts {@code kv}, with both output streams in {@code output}. */
+  static Process start(Path output, String... arguments) throws IOException {
+    return new ProcessBuilder(command(classPath(), FeatureLevel.NEWEST, List.of(arguments)))
         .redirectErrorStream(true)
         .redirectOutput(output.toFile())
         .start();

@@ -1,14 +1,17 @@
 package io.ratiskv.it.process;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
@@ -93,6 +96,14 @@ public enum Release {
   /** Returns the contents of recorded data, as {@code kv scan --json} printed them. */
   List<String> contents(String recording) throws IOException {
     return Files.readAllLines(file(recording + "contents.jsonl"));
+  }
+
+  /** Returns what {@code kv history --json} printed for the recorded continuous backup. */
+  List<String> history(String recording) throws IOException {
+    try (InputStream in =
+        new GZIPInputStream(Files.newInputStream(file(recording + "history.jsonl.gz")))) {
+      return new String(in.readAllBytes(), UTF_8).lines().toList();
+    }
   }
 
   /** Returns the class path of the release and its original libraries; see {@link #built}. */

@@ -3,14 +3,18 @@ package io.ratiskv.it.process;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
 
 import io.ratiskv.client.If;
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.it.AppendLoad;
 import io.ratiskv.it.Engines;
 import io.ratiskv.it.Eventually;
+import io.ratiskv.it.JvmServers;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.KvServer;
@@ -25,17 +29,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests this version against the data and programs of earlier releases. It opens the data of every
- * release, and runs the programs of the oldest and the previous release.
+ * release, and runs the programs of 0.1.0 and of every release from 0.5.0 on.
  */
 @Slow
 @ExtendWith(ServerDiagnostics.class)
@@ -89,8 +94,7 @@ class ReleaseIT {
       throws IOException {
     String copy = recording + engines[0];
     release.copyData(recording, folder.resolve(copy));
-    List<Integer> ports = FreePorts.next(2);
-    Member self = Member.parse("n1=127.0.0.1:" + ports.get(0) + "/127.0.0.1:" + ports.get(1));
+    Member self = member("n1");
     ServerConfig.Builder config =
         ServerConfig.builder(Release.CLUSTER, "n1", List.of(self), folder.resolve(copy));
     for (int round = 0; round < engines.length; round++) {
@@ -106,6 +110,10 @@ class ReleaseIT {
     }
   }
 
+  private static Member member(String id) {
+    return Member.parse(id + "=127.0.0.1:" + FreePorts.next() + "/127.0.0.1:" + FreePorts.next());
+  }
+
   private static KvServer start(ServerConfig config) throws IOException {
     return KvServer.start(
         config,
@@ -115,8 +123,7 @@ class ReleaseIT {
   }
 
   private static List<String> scan(String endpoint) throws IOException {
-    List<String> lines =
-        KvProgram.run("scan", "--json", "--endpoints", endpoint).output().lines().toList();
+    List<String> lines = run("scan", "--json", "--endpoints", endpoint);
     assertThat(lines)
         .filteredOn(line -> line.contains("snapshot/expiring"))
         .singleElement()
@@ -134,69 +141,117 @@ class ReleaseIT {
   void aBackupOfTheReleaseBecomesANewCluster(Release release) throws IOException {
     // Both engines write the same format.
     String recording = release.recordings().get(release.recordings().size() - 1);
-    if (Files.exists(release.file(recording + "continuous.zip"))) {
-      Path continuous = folder.resolve("continuous");
-      release.unpack(recording + "continuous.zip", continuous);
-      assertThat(KvProgram.run("offline", "verify", continuous.toString()).exitCode()).isZero();
-      assertThat(
-              KvProgram.run("export", "--backup", continuous.toString())
-                  .output()
-                  .lines()
-                  .map(line -> line.replaceFirst(TTL, "")))
+    List<Member> members = Stream.of(servers.members().split(",")).map(Member::parse).toList();
+    Path restored = folder.resolve("restored");
+    run(
+        "restore",
+        release.file(recording + "backup").toString(),
+        "--cluster=" + KvProcesses.CLUSTER,
+        "--into=" + restored,
+        "--servers=" + servers.members());
+    List<ServerConfig> configs = new ArrayList<>();
+    for (Member member : members) {
+      ServerConfig.Builder config =
+          ServerConfig.builder(
+              KvProcesses.CLUSTER, member.id(), members, restored.resolve(member.id()));
+      configs.add(Engines.configure(config, Engines.MIXED.of(configs.size(), 0)).build());
+    }
+    List<String> endpoints = members.stream().map(member -> member.client().toString()).toList();
+    JvmServers cluster = new JvmServers();
+    try (KvAdmin admin = KvAdmin.withTimeout(Eventually.TIMEOUT)) {
+      cluster.startTogether(configs);
+      for (String endpoint : endpoints) {
+        Eventually.until(endpoint + " is ready", () -> admin.status(endpoint).ready());
+      }
+
+      assertThat(scan(String.join(",", endpoints)))
           .containsAll(
               withoutTtls(release.contents(recording)).stream()
-                  .map(line -> line.replaceFirst(",\"version\":[0-9]+", ""))
+                  .filter(line -> line.startsWith("{\"key\":\"snapshot/"))
                   .toList());
+      Engines.awaitEqualBackups(endpoints);
+      assertThat(cluster.halts).isEmpty();
+    } finally {
+      cluster.killAll();
     }
-    String[] restore = {
-      "restore",
-      release.file(recording + "backup").toString(),
-      "--cluster",
-      KvProcesses.CLUSTER,
-      "--into",
-      folder.resolve("servers").toString(),
-      "--servers",
-      servers.members()
-    };
-    assertThat(KvProgram.run(restore)).matches(done -> done.exitCode() == 0);
-    servers.runOn(Engines.MIXED);
-    servers.startAll();
+  }
 
-    assertThat(scan(servers.leader().endpoint()))
-        .containsAll(
-            withoutTtls(release.contents(recording)).stream()
-                .filter(line -> line.startsWith("{\"key\":\"snapshot/"))
-                .toList());
-    servers.awaitEqualDigests();
+  static Stream<Release> withContinuousBackups() {
+    return Stream.of(Release.values()).filter(release -> release.compareTo(Release.V0_8_0) >= 0);
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "V0_1_0, true",
-    "V0_1_0, false",
-    "V0_5_0, true",
-    "V0_5_0, false",
-    "V0_6_0, true",
-    "V0_6_0, false",
-    "V0_7_0, true",
-    "V0_7_0, false"
-  })
-  void clientsAndServersOfDifferentVersionsInteroperate(Release release, boolean areServersOld)
-      throws IOException, InterruptedException {
-    if (areServersOld) {
-      servers.runFrom(release.classPath());
-      servers.runAt(release.featureLevel);
+  @MethodSource("withContinuousBackups")
+  void aContinuousBackupOfTheReleaseHasItsDataAndTheSameHistoryLines(Release release)
+      throws IOException {
+    Path continuous = folder.resolve("continuous");
+    release.unpack("rocksdb-continuous.zip", continuous);
+
+    run("offline", "verify", continuous.toString());
+    assertThat(withoutTtls(run("export", "--backup", continuous.toString())))
+        .containsAll(
+            withoutTtls(release.contents("rocksdb-")).stream()
+                .map(line -> line.replaceFirst(",\"version\":[0-9]+", ""))
+                .toList());
+    assertThat(run("history", continuous.toString(), "--json"))
+        .filteredOn(line -> line.startsWith("{"))
+        .isEqualTo(release.history("rocksdb-"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("withContinuousBackups")
+  void aContinuousBackupOfTheReleaseContinuesAndCopiesAnUndoOfItsHistoryFile(Release release)
+      throws Exception {
+    String continuous = folder.resolve("continuous").toString();
+    release.unpack("continuous.zip", Path.of(continuous));
+    release.copyData("", folder.resolve("data"));
+    List<String> changes =
+        release.history("").stream().filter(line -> line.startsWith("{\"key\":\"log/")).toList();
+    Path history = Files.write(folder.resolve("history"), changes);
+    Member self = member("n1");
+    String endpoints = "--endpoints=" + self.client();
+    KvServer server =
+        start(
+            ServerConfig.builder(Release.CLUSTER, "n1", List.of(self), folder.resolve("data"))
+                .build());
+    Process backup =
+        KvProgram.start(folder.resolve("output"), "backup", "--continuous", continuous, endpoints);
+    try {
+      run("undo", history.toString(), endpoints);
+
+      Eventually.eventually(
+          "the backup has the undo",
+          () ->
+              assertThat(run("export", "--backup", continuous))
+                  .anyMatch(line -> line.startsWith("{\"key\":\"snapshot/"))
+                  .noneMatch(line -> line.startsWith("{\"key\":\"log/")));
+    } finally {
+      backup.destroyForcibly().waitFor();
+      server.close();
     }
-    servers.startAll();
-    String endpoint = servers.leader().endpoint();
-    List<String> shell = List.of("shell", "--endpoints", endpoint);
+    assertThat(run("offline", "verify", continuous))
+        .filteredOn(line -> line.contains("restorable"))
+        .hasSize(1);
+  }
+
+  /** Runs today's {@code kv}, checks that it succeeds, and returns its output. */
+  private static List<String> run(String... arguments) throws IOException {
+    KvProgram.Result result = KvProgram.run(arguments);
+    assertThat(result.exitCode()).as(result.output()).isZero();
+    return result.output().lines().toList();
+  }
+
+  /** Empties the store, and runs {@link #COMMANDS} in the {@code kv shell} of this class path. */
+  private void assertEveryKindOfCallWorks(String classPath, int featureLevel)
+      throws IOException, InterruptedException {
+    try (KvClient kv = servers.client().build()) {
+      kv.deleteRange(KeyRange.all());
+    }
+    List<String> shell = List.of("shell", "--endpoints", servers.leader().endpoint());
     Path input = Files.write(folder.resolve("commands"), COMMANDS);
     Path output = folder.resolve("output");
     Process program =
-        new ProcessBuilder(
-                areServersOld
-                    ? KvProgram.command(KvProgram.classPath(), FeatureLevel.NEWEST, shell)
-                    : KvProgram.command(release.classPath(), release.featureLevel, shell))
+        new ProcessBuilder(KvProgram.command(classPath, featureLevel, shell))
             .redirectInput(input.toFile())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
@@ -207,12 +262,15 @@ class ReleaseIT {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"V0_1_0", "V0_5_0", "V0_6_0", "V0_7_0"})
-  void noCallFailsDuringARollingUpgradeFromTheReleaseAndThenTheNewOperationsWork(Release release)
+  @EnumSource(
+      mode = EXCLUDE,
+      names = {"V0_2_0", "V0_3_0", "V0_4_0"})
+  void noCallOfEitherVersionFailsBeforeDuringOrAfterARollingUpgrade(Release release)
       throws Exception {
     servers.runFrom(release.classPath());
     servers.runAt(release.featureLevel);
     servers.startAll();
+    assertEveryKindOfCallWorks(KvProgram.classPath(), FeatureLevel.NEWEST);
     ServerProcess first = servers.leader();
     try (AppendLoad load = AppendLoad.start(3, servers::asyncClient);
         OldAppends old = new OldAppends(release, servers, folder.resolve("old"));
@@ -259,13 +317,13 @@ class ReleaseIT {
       servers.awaitEqualDigests();
       assertThat(servers.unexpectedEnds()).isEmpty();
     }
+    assertEveryKindOfCallWorks(release.classPath(), release.featureLevel);
   }
 
   @ParameterizedTest
   @EnumSource
-  void theBackupCommandOfThePreviousReleaseStillWorks(Engine engine) throws Exception {
-    List<Integer> ports = FreePorts.next(2);
-    Member self = Member.parse("n1=127.0.0.1:" + ports.get(0) + "/127.0.0.1:" + ports.get(1));
+  void theBackupCommandOfAnEarlierReleaseStillWorks(Engine engine) throws Exception {
+    Member self = member("n1");
     String endpoint = self.client().toString();
     ServerConfig.Builder config =
         ServerConfig.builder(Release.CLUSTER, "n1", List.of(self), folder.resolve("data"));
