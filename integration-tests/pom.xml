@@ -35,6 +35,11 @@
     </dependency>
     <dependency>
       <groupId>io.ratiskv</groupId>
+      <artifactId>kv-embedded</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.ratiskv</groupId>
       <artifactId>kv-protocol</artifactId>
       <scope>test</scope>
     </dependency>
@@ -222,17 +227,6 @@
         <dependency>
           <groupId>io.ratiskv</groupId>
           <artifactId>kv-client-micrometer</artifactId>
-          <scope>test</scope>
-          <exclusions>
-            <exclusion>
-              <groupId>*</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-        <dependency>
-          <groupId>io.ratiskv</groupId>
-          <artifactId>kv-embedded</artifactId>
           <scope>test</scope>
           <exclusions>
             <exclusion>

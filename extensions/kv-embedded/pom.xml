@@ -47,12 +47,6 @@
       <artifactId>logback-classic</artifactId>
       <optional>true</optional>
     </dependency>
-    <!-- The tests use its certificate generator. -->
-    <dependency>
-      <groupId>io.ratiskv</groupId>
-      <artifactId>kv-cli</artifactId>
-      <scope>test</scope>
-    </dependency>
     <dependency>
       <groupId>io.ratiskv</groupId>
       <artifactId>kv-rocksdb</artifactId>

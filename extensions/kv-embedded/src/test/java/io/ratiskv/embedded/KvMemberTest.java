@@ -6,12 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
-import io.ratiskv.cli.x509.Authority;
 import io.ratiskv.client.ClusterMembers;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.RefusedException;
-import io.ratiskv.client.Tls;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.testing.Slow;
@@ -248,25 +246,6 @@ class KvMemberTest {
         assertThat(reused.status()).contains("n3", "Its id is retired and cannot be reused");
       }
     }
-  }
-
-  @Slow
-  @Test
-  void withTlsAMemberAndItsClientUseOneCertificate() throws Exception {
-    Path ca = directory.resolve("ca.crt");
-    Path certificate = directory.resolve("n1.crt");
-    Path key = directory.resolve("n1.key");
-    Authority authority = Authority.create("ours");
-    authority.own().write(ca, directory.resolve("ca.key"));
-    authority
-        .certify("n1", "ratiskv:peer/n1", List.of("127.0.0.1"), Duration.ofHours(1))
-        .write(certificate, key);
-    KvMember member =
-        start(
-            KvMember.builder("n1", members("n1"), directory.resolve("n1"))
-                .tls(Tls.trusting(ca).with(certificate, key)));
-    member.client().put("k", "v");
-    assertThat(member.client().get("k").valueAsString()).isEqualTo("v");
   }
 
   @Slow
