@@ -23,6 +23,7 @@
     ]]></head>
     <menu name="Using">
       <item name="Overview" href="index.html"/>
+      <item name="Manual by task" href="docs/README.html"/>
       <item name="Quickstart" href="docs/quickstart.html"/>
       <item name="Java client" href="docs/client.html"/>
       <item name="Typed values" href="docs/typed-values.html"/>
