@@ -10,11 +10,16 @@ import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -98,5 +103,62 @@ class RestoreTest {
     Run fork =
         create("reset", "offline", "fork-cluster", "--from", data("set"), "--config", file + "");
     assertThat(fork.out()).contains("/reset/a --max-connections 77");
+  }
+
+  @Test
+  void aRestoreFillsAnExistingVolumeThroughALinkAndWritesNothingBesideIt() throws IOException {
+    Path volume = directory.resolve("mounts/volume");
+    Files.createDirectories(volume.resolve("lost+found"));
+    Files.createDirectories(volume.resolve("restore.partial-17/a"));
+    Files.createSymbolicLink(directory.resolve("mounts/link"), volume);
+    Files.setLastModifiedTime(volume.getParent(), FileTime.fromMillis(0));
+
+    create("mounts/link", "restore", backup);
+
+    assertThat(volume.toFile().list()).containsExactlyInAnyOrder("a", "lost+found");
+    assertThat(Files.getLastModifiedTime(volume.getParent()).toMillis()).isZero();
+    assertThat(state("mounts/volume").keys()).isEqualTo(2);
+    assertThat(Run.kv("restore", backup, "--into=" + volume, "--servers=b=h:1/h:2").err())
+        .contains("one with files");
+  }
+
+  @Test
+  void aGzippedBackupIsRestoredVerifiedAndExportedUnlessItIsTruncated() throws IOException {
+    Path file = directory.resolve("backup.gz");
+    try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(file))) {
+      Files.copy(Path.of(backup), out);
+    }
+
+    create("unzipped", "restore", file.toString(), "--end-leases");
+    assertThat(state("unzipped").keys()).isEqualTo(1);
+    assertThat(Run.kv("offline", "verify", file.toString()).out()).contains("whole");
+    assertThat(Run.kv("export", "--backup", file.toString()).out()).contains("plain");
+
+    byte[] whole = Files.readAllBytes(file);
+    for (int length : new int[] {3, whole.length / 2, whole.length - 1}) {
+      Files.write(file, Arrays.copyOf(whole, length));
+      Run run = Run.kv("offline", "verify", file.toString());
+      assertThat(run.exitCode()).isEqualTo(7);
+      assertThat(run.err()).contains("gzip", "the end of the file");
+    }
+  }
+
+  @Test
+  void operatorsCommandsRejectAClusterWithAnotherName(TestCluster cluster) {
+    Path file = directory.resolve("foreign");
+    Map<String, String> settings =
+        Map.of("KV_CLUSTER", "prod", "KV_ENDPOINTS", String.join(",", cluster.endpoints()));
+    for (List<String> command :
+        List.of(
+            List.of("backup", file.toString()),
+            List.of("backup", "--stale", file.toString()),
+            List.of("member", "remove", cluster.leader()),
+            List.of("snapshot"),
+            List.of("status"))) {
+      Run run = Run.kv(settings, new byte[0], command.toArray(String[]::new));
+      assertThat(run.exitCode()).as("%s", command).isNotZero();
+      assertThat(run.out() + run.err()).contains(TestCluster.NAME, "prod");
+    }
+    assertThat(file).doesNotExist();
   }
 }

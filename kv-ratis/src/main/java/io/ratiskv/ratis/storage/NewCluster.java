@@ -1,7 +1,5 @@
 package io.ratiskv.ratis.storage;
 
-import static java.util.Objects.requireNonNull;
-
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.statemachine.DurableFiles;
@@ -14,11 +12,7 @@ import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -124,7 +118,6 @@ public final class NewCluster {
         RestoredVersion.after(data.summary().version(), System.currentTimeMillis());
     Path target = into.toAbsolutePath().normalize();
     checkAbsentOrEmpty(target);
-    Path parent = requireNonNull(target.getParent(), "the root has files");
     List<Incarnation> servers =
         members.stream()
             .map(member -> Incarnation.create(new ServerIdentity(cluster, member.id())))
@@ -132,57 +125,34 @@ public final class NewCluster {
     Map<String, String> numbers = new TreeMap<>();
     servers.forEach(server -> numbers.put(server.server().server(), server.number()));
     long epoch = servers.get(0).asInitialMember(numbers).epoch();
-    DurableFiles.createDirectory(parent);
-    Path partial = Files.createTempDirectory(parent, target.getFileName() + ".partial-");
-    Thread atExit = new Thread(() -> discard(partial), "kv-discard");
-    try {
-      Runtime.getRuntime().addShutdownHook(atExit);
+    try (StagedDirectory staged = new StagedDirectory(target)) {
       List<Path> snapshots = new ArrayList<>();
       for (Incarnation server : servers) {
         Incarnation member = server.asInitialMember(numbers);
-        Path directory = partial.resolve(member.server().server());
+        Path directory = staged.path().resolve(member.server().server());
         snapshots.add(prepare(RaftDirectory.in(directory, member), members, data.summary()));
         member.write(directory);
       }
       DurableFiles.createCopies(snapshots, out -> data.writeInEpoch(epoch, start.version(), out));
       // All copies got the same bytes, and each server verifies its own when it starts.
       SnapshotReader.check(snapshots.get(0));
-      DurableFiles.forceDirectory(partial);
-      Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
-      DurableFiles.forceParent(target);
+      staged.publish();
       return new Created(epoch, start);
-    } catch (IOException | RuntimeException e) {
-      DurableFiles.deleteTree(partial);
-      throw e;
-    } finally {
-      try {
-        Runtime.getRuntime().removeShutdownHook(atExit);
-      } catch (IllegalStateException e) {
-        // The JVM is shutting down, and has started the hook.
-      }
     }
   }
 
-  /** Deletes a directory that another thread may still write, or give its final name. */
-  private static void discard(Path partial) {
-    Path discarded = partial.resolveSibling(partial.getFileName() + "-discarded");
-    try {
-      // Only one of the two renames succeeds, so the target is never partly deleted.
-      DurableFiles.deleteTree(Files.move(partial, discarded, StandardCopyOption.ATOMIC_MOVE));
-    } catch (NoSuchFileException e) {
-      // The other thread has completed or deleted it.
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  /** Returns a directory for temporary files, on the disk that {@link #create} will write. */
+  public static Path scratch(Path into) {
+    return StagedDirectory.scratch(into.toAbsolutePath().normalize());
   }
 
   /**
-   * Checks that a directory is absent or empty.
+   * Checks that a directory is absent or empty, apart from {@code lost+found} and temporary data.
    *
    * @throws DataDirectoryException if it isn't
    */
   public static void checkAbsentOrEmpty(Path into) throws IOException {
-    if (!DataDirectory.isAbsentOrEmpty(into)) {
+    if (!StagedDirectory.isAbsentOrEmpty(into)) {
       throw new DataDirectoryException(
           into, "an absent or empty directory", "one with files", "choose another directory");
     }

@@ -97,7 +97,7 @@ public final class BackupCommand implements Callable<Integer> {
     if (keep != null) {
       throw new CommandException(ExitCode.USAGE, "--keep needs --continuous");
     }
-    try (LeaderCalls leader = new LeaderCalls(connection.endpoints(), timeout, connection.tls())) {
+    try (LeaderCalls leader = connection.leader(timeout)) {
       if (!isPiped()) {
         BackupFile.checkAbsent(file);
       } else if (shell.outputIsTerminal()) {

@@ -22,7 +22,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -88,8 +87,7 @@ final class NewClusterOptions {
 
   /** Returns a directory for temporary files, on the disk that must have space for the data. */
   Path scratch() {
-    Path target = into.toAbsolutePath().normalize();
-    return Objects.requireNonNullElse(target.getParent(), target);
+    return NewCluster.scratch(into);
   }
 
   /** Creates the data directories, and prints the commands that start the servers. */

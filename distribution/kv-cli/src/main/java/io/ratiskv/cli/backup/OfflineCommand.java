@@ -10,8 +10,10 @@ import io.ratiskv.ratis.storage.OfflineData;
 import io.ratiskv.service.monitor.Json;
 import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.core.SnapshotSummary;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -220,7 +222,10 @@ public final class OfflineCommand {
   }
 
   private ExitCode examineBackup(Path path, boolean verifies, boolean json) throws IOException {
-    SnapshotSummary backup = new LongSteps(shell::note).verify(path);
+    SnapshotSummary backup;
+    try (InputStream in = PastStates.openFile("verifying a snapshot", path, new LongSteps(shell::note))) {
+      backup = SnapshotReader.check(path.toString(), in);
+    }
     say(
         json,
         OfflineReport.json(path, backup),

@@ -14,12 +14,14 @@ import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.Expiry;
 import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.core.map.KeyWalk;
+import io.ratiskv.statemachine.core.snapshot.BackupInput;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -64,6 +66,21 @@ public final class PastStates {
               + " a directory that 'kv backup --continuous' wrote");
     }
     return BackupDirectory.list(directory);
+  }
+
+  /**
+   * Opens a backup file, which may be compressed with gzip, as a step.
+   *
+   * @throws CommandException if it is a pipe or a device
+   */
+  static BackupInput openFile(String step, Path file, LongSteps steps) throws IOException {
+    if (Files.readAttributes(file, BasicFileAttributes.class).isOther()) {
+      throw new CommandException(
+          ExitCode.DATA_UNUSABLE,
+          file
+              + " is a pipe or a device, but a backup is read twice: save it as a regular file, which may be compressed with gzip");
+    }
+    return new BackupInput(file.toString(), steps.read(step, file));
   }
 
   static KeyRange keys(String prefix) {
@@ -113,11 +130,11 @@ public final class PastStates {
   private void readFile(Path file, KeyRange keys, LongSteps steps, Entries entries)
       throws IOException {
     SnapshotWriter.Visitor visitor;
-    try (InputStream in = steps.read("verifying the backup", file)) {
+    try (InputStream in = openFile("verifying the backup", file, steps)) {
       checkNoPoint("the backup file " + file);
       visitor = withTtls(SnapshotReader.visit(file.toString(), in, (key, value) -> {}), entries);
     }
-    try (InputStream in = steps.read("reading the backup", file)) {
+    try (InputStream in = openFile("reading the backup", file, steps)) {
       var unused =
           SnapshotReader.visit(
               file.toString(),

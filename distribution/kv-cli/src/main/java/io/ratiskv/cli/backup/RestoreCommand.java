@@ -8,6 +8,8 @@ import io.ratiskv.cli.continuous.Replay;
 import io.ratiskv.cli.server.ServerOptions;
 import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.core.snapshot.Backup;
+import io.ratiskv.statemachine.core.snapshot.BackupInput;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,7 +45,8 @@ public final class RestoreCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "FILE",
-      description = "The backup, or the directory of a continuous backup.")
+      description =
+          "The backup, which may be compressed with gzip, or the directory of a continuous backup.")
   private Path file = Path.of("");
 
   @Mixin private NewClusterOptions options = new NewClusterOptions();
@@ -83,8 +86,11 @@ public final class RestoreCommand implements Callable<Integer> {
     if (bytes >= RestoreProgress.STEP_BYTES) {
       shell.note("verifying " + file + " (" + (bytes >> 20) + " MiB)");
     }
-    Backup backup = new Backup(file, new LongSteps(shell::note).verify(file));
-    options.create(shell, new RestoreProgress(backup, bytes, shell), cluster);
+    try (BackupInput in =
+        PastStates.openFile("verifying a snapshot", file, new LongSteps(shell::note))) {
+      Backup backup = new Backup(file, SnapshotReader.check(file.toString(), in));
+      options.create(shell, new RestoreProgress(backup, in.offset(), shell), cluster);
+    }
   }
 
   private void restorePoint() throws IOException {

@@ -61,7 +61,7 @@ public final class MemberCommand {
     private boolean json;
 
     private LeaderCalls leader() {
-      return new LeaderCalls(connection.endpoints(), timeout, connection.tls());
+      return connection.leader(timeout);
     }
   }
 

@@ -18,14 +18,6 @@ public final class ClientOptions {
 
   @Setting
   @Option(
-      names = "--cluster",
-      paramLabel = "NAME",
-      defaultValue = "",
-      description = "Connect only to the cluster with this name. Default: any name.")
-  private String cluster = "";
-
-  @Setting
-  @Option(
       names = "--timeout",
       paramLabel = "TIME",
       converter = DurationConverter.class,
@@ -42,12 +34,15 @@ public final class ClientOptions {
 
   /** Returns the values that configure a client. Commands with equal lists can share a client. */
   public List<?> settings() {
-    return Arrays.asList(endpoints(), cluster, timeout, connection.tls());
+    return Arrays.asList(endpoints(), connection.cluster(), timeout, connection.tls());
   }
 
   public KvClientBuilder builder(Duration defaultTimeout) {
     KvClientBuilder builder =
-        KvClient.builder().endpoints(endpoints()).cluster(cluster).timeout(timeout(defaultTimeout));
+        KvClient.builder()
+            .endpoints(endpoints())
+            .cluster(connection.cluster())
+            .timeout(timeout(defaultTimeout));
     Tls tls = connection.tls();
     return tls == null ? builder : builder.tls(tls);
   }

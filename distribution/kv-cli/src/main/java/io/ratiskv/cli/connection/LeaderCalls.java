@@ -36,12 +36,18 @@ public final class LeaderCalls implements AutoCloseable {
   private final EndpointFailures failures;
 
   /** The cluster of the first endpoint that knew a leader. {@code clusterAt} is that endpoint. */
-  private ClusterIdentity cluster = ClusterIdentity.ANY;
+  private ClusterIdentity cluster;
 
   private String clusterAt = "";
 
   /** Creates a caller that connects with TLS, or in plaintext if {@code tls} is null. */
   public LeaderCalls(Collection<String> endpoints, Duration timeout, @Nullable Tls tls) {
+    this(endpoints, "", timeout, tls);
+  }
+
+  /** Creates a caller that rejects a cluster with another name, unless {@code name} is empty. */
+  LeaderCalls(Collection<String> endpoints, String name, Duration timeout, @Nullable Tls tls) {
+    this.cluster = new ClusterIdentity(name, 0);
     this.endpoints = endpoints;
     this.timeout = timeout;
     this.failures = new EndpointFailures(tls != null);
@@ -83,7 +89,7 @@ public final class LeaderCalls implements AutoCloseable {
 
   /** Calls the first endpoint once, whether or not it is the leader. */
   public <R> R callFirst(BiFunction<KvAdmin, String, R> request) {
-    return request.apply(admin, endpoints.iterator().next());
+    return request.apply(checked(admin), endpoints.iterator().next());
   }
 
   private <R> R call(
@@ -200,6 +206,12 @@ public final class LeaderCalls implements AutoCloseable {
 
   private void checkCluster(String endpoint, ServerStatus status, boolean isUnknown) {
     ClusterIdentity found = new ClusterIdentity(status.cluster(), status.epoch());
+    if (clusterAt.isEmpty() && !found.matches(cluster)) {
+      throw new CommandException(
+          ExitCode.NOT_APPLIED,
+          "%s belongs to the cluster %s, not to %s (not applied)"
+              .formatted(endpoint, found.name(), cluster.name()));
+    }
     if (cluster.epoch() == 0) {
       cluster = found;
       clusterAt = endpoint;

@@ -5,7 +5,6 @@ import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.Expiry;
 import io.ratiskv.statemachine.core.map.Value;
-import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -16,8 +15,8 @@ import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 
 /**
- * A verified backup file. It is copied section by section, so restoring it needs only a few MiB of
- * heap at any size.
+ * A verified backup file, which may be compressed with gzip. It is copied section by section, so
+ * restoring it needs only a few MiB of heap at any size.
  */
 public record Backup(Path file, SnapshotSummary summary) implements SnapshotSource {
   /**
@@ -48,7 +47,7 @@ public record Backup(Path file, SnapshotSummary summary) implements SnapshotSour
   }
 
   private InputStream open() throws IOException {
-    return new BufferedInputStream(Files.newInputStream(file));
+    return new BackupInput(file.toString(), Files.newInputStream(file));
   }
 
   @Override
