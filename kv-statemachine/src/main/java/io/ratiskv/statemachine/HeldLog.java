@@ -1,5 +1,8 @@
 package io.ratiskv.statemachine;
 
+import java.util.Map;
+import java.util.NavigableMap;
+
 /**
  * Bounds the log that the memory engine retains for a {@link BackupHold}: by its size, by the free
  * disk space, and by the heap that Ratis needs for each entry. The limits include the log between
@@ -8,10 +11,29 @@ package io.ratiskv.statemachine;
  * <p>Only the applying thread may call a method, unless it is marked as thread-safe.
  */
 final class HeldLog {
-  private final SealedLog log = new SealedLog(-1);
+  private SealedLog log = new SealedLog(-1);
   private long snapshotIndex;
   private long uncountedBytes;
   private volatile long spareBytes;
+
+  /**
+   * Starts over at a snapshot that was loaded. The entries after it are counted as they are
+   * applied.
+   *
+   * @param segmentBytes the size of each segment of the log, by its first index
+   */
+  void reset(long index, NavigableMap<Long, Long> segmentBytes) {
+    NavigableMap<Long, Long> earlier = segmentBytes.headMap(index + 1, true);
+    log = new SealedLog(earlier.isEmpty() ? index : earlier.firstKey() - 1);
+    long previousBytes = 0;
+    for (Map.Entry<Long, Long> segment : earlier.entrySet()) {
+      log.add(segment.getKey() - 1, previousBytes);
+      previousBytes = segment.getValue();
+    }
+    log.add(index, 0);
+    snapshotIndex = index;
+    uncountedBytes = 0;
+  }
 
   /** Records the start of a snapshot, with the size of the entries since the previous one. */
   void snapshotBegun(long index, long logBytes) {

@@ -15,7 +15,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -147,6 +149,7 @@ final class SnapshotFiles implements SnapshotStorage {
       Files.move(corrupt.file(), aside, StandardCopyOption.REPLACE_EXISTING);
     }
     latest = info(found.file());
+    held.reset(found.file().index(), segmentBytes());
     return found.loaded();
   }
 
@@ -160,6 +163,7 @@ final class SnapshotFiles implements SnapshotStorage {
   @Override
   public SnapshotReader.Loaded install() throws IOException {
     SnapshotReader.Loaded loaded = loadInstalled();
+    held.reset(loaded.index(), new TreeMap<>());
     prune();
     return loaded;
   }
@@ -349,19 +353,24 @@ final class SnapshotFiles implements SnapshotStorage {
 
   /** Returns the index of the first entry in the log; empty if there is no log. */
   OptionalLong logStart() throws IOException {
-    return list(directory().getCurrentDir().toPath()).stream()
-        .map(path -> SEGMENT.matcher(path.getFileName().toString()))
-        .filter(Matcher::matches)
-        .mapToLong(name -> Long.parseLong(name.group(1)))
-        .min();
+    return segmentBytes().keySet().stream().mapToLong(Long::longValue).min();
   }
 
   /** Returns the size of the log's segments in bytes. */
   long logBytes() throws IOException {
-    return list(directory().getCurrentDir().toPath()).stream()
-        .filter(path -> SEGMENT.matcher(path.getFileName().toString()).matches())
-        .mapToLong(path -> path.toFile().length())
-        .sum();
+    return segmentBytes().values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  /** Returns the size of each segment of the log, by its first index. */
+  private NavigableMap<Long, Long> segmentBytes() throws IOException {
+    NavigableMap<Long, Long> sizes = new TreeMap<>();
+    for (Path path : list(directory().getCurrentDir().toPath())) {
+      Matcher name = SEGMENT.matcher(path.getFileName().toString());
+      if (name.matches()) {
+        sizes.merge(Long.parseLong(name.group(1)), path.toFile().length(), Long::sum);
+      }
+    }
+    return sizes;
   }
 
   private static List<Path> list(Path parent) throws IOException {

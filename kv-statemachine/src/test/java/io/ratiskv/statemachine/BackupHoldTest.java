@@ -8,6 +8,8 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -75,5 +77,14 @@ class BackupHoldTest {
       assertThat(snapshot(number, hasBackup ? 200 * MIB : 10_000 * MIB, hasBackup ? 1 : NONE))
           .isEqualTo(100L * (number - 1));
     }
+  }
+
+  @Test
+  void theLogFromBeforeARestartCountsOnceAndIsGivenUpOneSegmentAtATime() {
+    log.reset(
+        400, new TreeMap<>(Map.of(101L, 64 * MIB, 201L, 64 * MIB, 301L, 64 * MIB, 401L, 64 * MIB)));
+
+    assertThat(snapshot(5, 10_000 * MIB, 101)).isEqualTo(100);
+    assertThat(snapshot(6, 10_000 * MIB, 101)).isEqualTo(200);
   }
 }

@@ -2,6 +2,7 @@ package io.ratiskv.statemachine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.statemachine.core.EntryListener;
@@ -12,10 +13,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SnapshotFilesTest {
   private static final long TERM = 3;
@@ -179,6 +184,23 @@ class SnapshotFilesTest {
     files.write(late);
 
     assertThat(files.getLatestSnapshot().getIndex()).isEqualTo(20);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anOldClusterHoldsItsLogForABackupAfterARestartOrAnInstall(boolean installs)
+      throws IOException {
+    long start = 5_000_000_000L;
+    snapshotAt(start);
+    assertThat(installs ? files.install() : files.load()).isNotNull();
+    LogRetention retention = new LogRetention();
+    retention.backup().renew(start + 1);
+
+    for (int i = 1; i <= 3; i++) {
+      files.begin(state, TermIndex.valueOf(TERM, start + i), 100, new CompletableFuture<>());
+      long purgeable = await().until(() -> files.purgeable(retention), index -> index >= 0);
+      assertThat(purgeable).isEqualTo(start);
+    }
   }
 
   private void snapshotAt(long index) throws IOException {
