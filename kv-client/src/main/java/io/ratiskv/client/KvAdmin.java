@@ -446,7 +446,12 @@ public final class KvAdmin implements AutoCloseable {
             ? null
             : new ServerStatus.Step(
                 status.getStep(), status.getStepDoneBytes(), status.getStepTotalBytes()),
-        status.getRelease());
+        status.getRelease(),
+        status.getStoreFull(),
+        new ServerStatus.Backup(
+            Duration.ofMillis(status.getBackupRequestAgeMillis()),
+            Duration.ofMillis(status.getBackupLagMillis()),
+            Duration.ofMillis(status.getBackupGapAgeMillis())));
   }
 
   private static ServerStatus.Role role(io.ratiskv.protocol.v1.ServerStatus.Role role) {

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * @param readiness a human-readable reason for {@code ready}; empty for release 0.1.0
  * @param step the long step in progress; null if there is none
  * @param release the server's release, such as {@code 0.6.0}; empty for releases before 0.6.0
+ * @param storeFull whether the data has reached 99 % of its limit, or the last write that the limit
+ *     rejected would still not fit
+ * @param backup what the server knows of a continuous backup
  */
 public record ServerStatus(
     String cluster,
@@ -29,7 +32,42 @@ public record ServerStatus(
     Sessions sessions,
     Storage storage,
     @Nullable Step step,
-    String release) {
+    String release,
+    boolean storeFull,
+    Backup backup) {
+
+  /** Creates a status without a full store or a backup, for compatibility with release 0.8.0. */
+  public ServerStatus(
+      String cluster,
+      long epoch,
+      int featureLevel,
+      String server,
+      Duration uptime,
+      boolean ready,
+      String readiness,
+      Raft raft,
+      Data data,
+      Sessions sessions,
+      Storage storage,
+      @Nullable Step step,
+      String release) {
+    this(
+        cluster,
+        epoch,
+        featureLevel,
+        server,
+        uptime,
+        ready,
+        readiness,
+        raft,
+        data,
+        sessions,
+        storage,
+        step,
+        release,
+        false,
+        new Backup(Duration.ZERO, Duration.ZERO, Duration.ZERO));
+  }
 
   /** Creates a status without a release, for compatibility with release 0.5.0. */
   public ServerStatus(
@@ -205,6 +243,16 @@ public record ServerStatus(
    * @param totalBytes an estimate of all bytes
    */
   public record Step(String name, long doneBytes, long totalBytes) {}
+
+  /**
+   * What a continuous backup has told the server since it started. A duration is zero if the server
+   * knows no such time, and before release 0.9.0.
+   *
+   * @param requestAge the time since the backup last asked for the log
+   * @param lag the age of the newest state that the backup is known to restore
+   * @param gapAge the time since the backup last found that it cannot restore some points
+   */
+  public record Backup(Duration requestAge, Duration lag, Duration gapAge) {}
 
   /** A server's role in Raft. */
   public enum Role {

@@ -36,6 +36,7 @@ import io.ratiskv.service.grpc.ClientPort;
 import io.ratiskv.service.grpc.ClusterCheck;
 import io.ratiskv.service.grpc.ReplyMemory;
 import io.ratiskv.service.metrics.Metrics;
+import io.ratiskv.service.monitor.BackupProgress;
 import io.ratiskv.service.monitor.DiskUsage;
 import io.ratiskv.service.monitor.LastBackup;
 import io.ratiskv.service.monitor.RecentLoad;
@@ -173,6 +174,7 @@ public final class KvService implements AutoCloseable {
             silent,
             health,
             lastBackup,
+            new BackupProgress(metrics),
             checkExecutor::busyTime);
     SpaceWarnings spaceWarnings = new SpaceWarnings();
     metrics.register(new ServerGauges(status, limits, sessions, scans, watches, security));

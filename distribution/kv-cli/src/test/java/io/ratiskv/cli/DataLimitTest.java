@@ -133,6 +133,13 @@ class DataLimitTest {
 
   @Test
   void statusWarnsWhenTheDataIsNearItsLimit() {
+    try (KvClient kv = KvClient.builder().endpoints(endpoint).build()) {
+      // The last rejected write decides whether the store is full, and this one fits again.
+      kv.put("d", new byte[60_000]);
+      assertThatThrownBy(() -> kv.put("e", new byte[60_000]))
+          .isInstanceOf(LimitExceededException.class);
+      kv.delete("d");
+    }
     Map<String, String> environment = Map.of(Endpoints.VARIABLE, endpoint);
     assertThat(Run.kv(environment, new byte[0], "status").out())
         .contains("n1 is almost full: 900303 of 1000000 bytes");
@@ -143,6 +150,7 @@ class DataLimitTest {
     try (KvClient kv = KvClient.builder().endpoints(endpoint).build()) {
       assertThatThrownBy(() -> kv.put("d", LARGE)).isInstanceOf(LimitExceededException.class);
       assertThat(metrics()).contains("ratiskv_store_full 1.0");
+      assertThat(Run.kv("status", "--endpoints", endpoint).out()).contains("n1 is full: ");
 
       kv.delete("a");
       assertThatThrownBy(() -> kv.put("never fits", "x".repeat((int) LIMIT)))

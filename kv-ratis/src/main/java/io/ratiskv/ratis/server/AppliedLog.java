@@ -49,12 +49,20 @@ public final class AppliedLog {
             .setFirstIndex(first)
             .setAppliedIndex(last)
             .setAppliedVersion(applied.version());
-    // While a snapshot is installed, the log can still have entries that were never committed.
-    if (first <= last + 1 && applied.entry().equals(log.getTermIndex(last))) {
-      addChecksum(reply, first - 1);
-      addEntries(reply, first, last);
-    }
+    addLog(reply, log, applied.entry());
     return reply;
+  }
+
+  /** Adds what a log has from the reply's first index up to the last applied entry. */
+  static void addLog(ReadLogReply.Builder reply, RaftLog log, TermIndex applied)
+      throws IOException {
+    long first = reply.getFirstIndex();
+    long last = applied.getIndex();
+    // While a snapshot is installed, the log can still have entries that were never committed.
+    if (first <= last + 1 && applied.equals(log.getTermIndex(last))) {
+      addChecksum(reply, log, first - 1);
+      addEntries(reply, log, first, last);
+    }
   }
 
   private Applied applied() {
@@ -77,7 +85,8 @@ public final class AppliedLog {
     return applied;
   }
 
-  private void addChecksum(ReadLogReply.Builder reply, long index) throws IOException {
+  private static void addChecksum(ReadLogReply.Builder reply, RaftLog log, long index)
+      throws IOException {
     LogEntryProto entry = log.get(index);
     if (entry != null) {
       CRC32C checksum = new CRC32C();
@@ -86,7 +95,8 @@ public final class AppliedLog {
     }
   }
 
-  private void addEntries(ReadLogReply.Builder reply, long first, long last) throws IOException {
+  private static void addEntries(ReadLogReply.Builder reply, RaftLog log, long first, long last)
+      throws IOException {
     long bytes = 0;
     for (long index = first; index <= last; index++) {
       LogEntryProto entry = log.get(index);

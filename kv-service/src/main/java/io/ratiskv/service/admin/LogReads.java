@@ -4,7 +4,6 @@ import io.ratiskv.protocol.v1.ReadLogReply;
 import io.ratiskv.protocol.v1.ReadLogRequest;
 import io.ratiskv.ratis.server.AdminFailures;
 import io.ratiskv.ratis.server.AppliedLog;
-import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.TaskMonitor;
@@ -25,23 +24,9 @@ final class LogReads {
   private final StatusReport status;
   private final AppliedLog log;
 
-  /** An index that the backup has yet to reach. Used only by the thread, as is the next field. */
-  private long awaitedIndex = -1;
-
-  /** When {@link #awaitedIndex} was the last applied index, in milliseconds since 1970. */
-  private long awaitedMillis;
-
-  /** The backup has all that was applied at this time, in milliseconds since 1970; 0 if unknown. */
-  private volatile long copiedMillis;
-
   LogReads(StatusReport status) {
     this.status = status;
     this.log = new AppliedLog(status.raft());
-    Metrics.gauge(
-        status.metrics(),
-        "ratiskv_continuous_backup_timestamp_seconds",
-        "The time up to which a continuous backup can restore all writes, since the epoch; 0: unknown.",
-        () -> copiedMillis / 1e3);
   }
 
   /** Serves a request asynchronously. */
@@ -63,22 +48,14 @@ final class LogReads {
       boolean isReady = status.now().getReady();
       ReadLogReply.Builder reply = log.read(request.getFirstIndex());
       long copiedIndex = reply.getFirstIndex() - 1;
+      status.backup().requested(request, nowMillis);
       if (isReady && request.getRestorable() && copiedIndex <= status.raft().lastIndex()) {
-        track(copiedIndex, reply.getAppliedIndex(), nowMillis);
+        status.backup().copied(copiedIndex, reply.getAppliedIndex(), nowMillis);
       }
       return reply.setReady(isReady).addAllEndpoints(status.raft().endpoints().values()).build();
     } catch (IOException | IllegalStateException e) {
       // Ratis throws the latter once it has closed its log.
       throw AdminFailures.retryable("cannot read the log: " + e.getMessage());
-    }
-  }
-
-  /** Under load the backup is always behind, so it is compared with an earlier applied index. */
-  private void track(long copiedIndex, long appliedIndex, long nowMillis) {
-    if (copiedIndex >= awaitedIndex) {
-      copiedMillis = copiedIndex >= appliedIndex ? nowMillis : awaitedMillis;
-      awaitedIndex = appliedIndex;
-      awaitedMillis = nowMillis;
     }
   }
 }

@@ -97,6 +97,10 @@ public record ServerGauges(
         "ratiskv_member",
         "1 if the server is a voting member; 0 while it is being added.",
         raft.votes() ? 1 : 0);
+    out.add(
+        "ratiskv_members",
+        "The number of voting members, as this server knows them.",
+        server.raft().size());
     out.add("ratiskv_term", "Raft's term.", raft.term());
     out.add(
         "ratiskv_commit_index",

@@ -30,6 +30,7 @@ public record StatusReport(
     UnreachablePeers silent,
     RaftHealth health,
     LastBackup lastBackup,
+    BackupProgress backup,
     Supplier<Duration> checkTime) {
   /** The periodic checks drive expiry and elections, so a server is not ready without them. */
   private static final Duration MAX_CHECK_TIME = Duration.ofSeconds(10);
@@ -82,6 +83,7 @@ public record StatusReport(
             .setCacheHits(engine.database().cacheHits())
             .setCacheMisses(engine.database().cacheMisses())
             .setWriteStallMillis(engine.stallMillis());
+    backup.addTo(status, System.currentTimeMillis());
     LongSteps.Report step = raft.longStep();
     if (step != null) {
       status

@@ -130,7 +130,7 @@ function lookFor() {
   return (prefix ? browse(prefix) : search(text)).catch(noteFailure);
 }
 
-const lifetime = expiry => expiry === "lease" ? ", has a lease: read-only, because a write could break a lock"
+const lifetime = expiry => expiry === "lease" ? ", has a lease and may be a lock: it cannot be edited, and deleting it breaks that lock"
   : expiry > 0 ? ", expires in " + duration(1000 * expiry) : "";
 
 // Shows a value, or the form for a new key.

@@ -35,6 +35,7 @@ class StatusJsonTest {
                 + "\"engine\":\"\",\"diskBytes\":0,\"diskFreeBytes\":0,\"diskLow\":false,"
                 + "\"cacheHits\":0,\"cacheMisses\":0,\"writeStallMillis\":0,"
                 + "\"step\":\"\",\"stepDoneBytes\":0,\"stepTotalBytes\":0,"
-                + "\"release\":\"\",\"storeFull\":false}");
+                + "\"release\":\"\",\"storeFull\":false,"
+                + "\"backupRequestAgeMillis\":0,\"backupLagMillis\":0,\"backupGapAgeMillis\":0}");
   }
 }

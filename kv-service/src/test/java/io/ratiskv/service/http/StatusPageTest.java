@@ -182,6 +182,23 @@ class StatusPageTest {
   }
 
   @Test
+  void thePageShowsTheBackupsLagAndItsGapAndCountsTheLogAsUsedDiskSpace() throws Exception {
+    String backup = "n1 is the leader; 1 of 1 servers respond. The continuous backup is ";
+    ServerStatus current =
+        leader(1)
+            .setEngine("memory")
+            .setDiskBytes(1 << 20)
+            .setLogBytes(32 << 20)
+            .setBackupRequestAgeMillis(1)
+            .setBackupLagMillis(2000)
+            .build();
+    assertThat(render(() -> cluster(current))).contains("33.0 MiB");
+    awaitVerdict("good", backup + "2 s behind.");
+    responses = () -> cluster(current.toBuilder().setBackupGapAgeMillis(9000).build());
+    awaitVerdict("warn", backup + "2 s behind; it found a gap 9 s ago.");
+  }
+
+  @Test
   void digestsFromBeforeAResetRaiseNoAlarmButTwoEpochsAtOnceDo() throws Exception {
     render(() -> cluster(leader(5).build()));
 

@@ -2,15 +2,19 @@ package io.ratiskv.cli.cluster;
 
 import static io.ratiskv.protocol.FeatureLevel.NEWEST;
 
+import io.ratiskv.cli.console.DurationWords;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.statemachine.LongSteps;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -145,10 +149,11 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
     }
     for (ServerStatus status : statuses) {
       ServerStatus.Data data = status.data();
-      if (data.sizeLimit() > 0 && data.size() > data.sizeLimit() * ALMOST_FULL) {
+      if (status.storeFull()
+          || (data.sizeLimit() > 0 && data.size() > data.sizeLimit() * ALMOST_FULL)) {
         lines.add(
             status.server()
-                + " is almost full: "
+                + (status.storeFull() ? " is full: " : " is almost full: ")
                 + data.size()
                 + " of "
                 + data.sizeLimit()
@@ -158,6 +163,28 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
     statuses.forEach(status -> lines.addAll(storageLines(status)));
     lines.addAll(differences());
     return lines;
+  }
+
+  /** Describes the continuous backup; empty if no server knows of one. */
+  Optional<String> backup() {
+    String state =
+        least(ServerStatus.Backup::lag)
+            .map(lag -> lag + " behind")
+            .orElse("not known to restore recent writes");
+    String gap =
+        least(ServerStatus.Backup::gapAge)
+            .map(age -> "; it found a gap " + age + " ago")
+            .orElse("");
+    return least(ServerStatus.Backup::requestAge).map(age -> "continuous backup: " + state + gap);
+  }
+
+  private Optional<String> least(Function<ServerStatus.Backup, Duration> age) {
+    return statuses.stream()
+        .map(ServerStatus::backup)
+        .map(age)
+        .filter(known -> !known.isZero())
+        .min(Comparator.naturalOrder())
+        .map(DurationWords::of);
   }
 
   /** Describes a server's long step, and its engine unless that is the default. */

@@ -270,6 +270,7 @@ public final class StatusCommand implements Callable<Integer> {
       shell.out().println();
       // Scripts rely on the columns of the table, and on the summary at the end.
       shell.out().println(StatusResponse.releases(responses));
+      view.backup().ifPresent(shell.out()::println);
       view.lines().forEach(shell.out()::println);
       if (!footer.isEmpty()) {
         shell.out().println(footer.stripTrailing());
