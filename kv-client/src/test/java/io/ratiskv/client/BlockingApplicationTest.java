@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.AfterEach;
@@ -161,6 +162,33 @@ class BlockingApplicationTest {
 
     result(first);
     assertThat(order).containsExactly(0, 1, 2, 3, 4, 5, 6, 7);
+  }
+
+  @Test
+  void callbacksHoldTheLockOfTheirExecutorAndNoSharedThreadWaitsForIt() throws Exception {
+    Object lock = new Object();
+    Executor locking =
+        task -> {
+          synchronized (lock) {
+            task.run();
+          }
+        };
+    ScriptedTransport transport = new ScriptedTransport();
+    try (AsyncKvClient client =
+        Harness.scripted(transport).callbackExecutor(locking).buildAsync()) {
+      var server = Harness.ready(transport, client);
+      var first = client.put("k", "first").thenApply(put -> Thread.holdsLock(lock));
+      replyOnTheTimerThread(client, server);
+      assertThat(result(first)).isTrue();
+
+      var second = client.put("k", "second").thenApply(put -> Thread.holdsLock(lock));
+      synchronized (lock) {
+        replyOnTheTimerThread(client, server);
+        client.calls().engine().runAt(System.nanoTime(), () -> {}).get();
+        assertThat(second).isNotDone();
+      }
+      assertThat(result(second)).isTrue();
+    }
   }
 
   private static void replyOnTheTimerThread(

@@ -2,7 +2,6 @@ package io.ratiskv.client.internal.engine;
 
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.internal.ClientLog;
-import io.ratiskv.internal.CriticalThreads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -42,7 +41,7 @@ public final class Completions {
 
   private final AtomicLong staleBytes = new AtomicLong();
   private final AtomicLong bytes = new AtomicLong();
-  private final Executor executor;
+  private final CallbackExecutor executor;
   private final ClientThreads threads;
 
   /**
@@ -92,10 +91,10 @@ public final class Completions {
   Completions(int maxOperations, long maxBytes, Executor executor, Runnable delivered) {
     this.maxOperations = maxOperations;
     this.maxBytes = maxBytes;
-    this.executor = executor;
     // The application's executor may block the timer, which must then serve no other client.
     this.threads =
         executor instanceof ClientThreads own ? own : new ClientThreads(new SharedWorkers());
+    this.executor = new CallbackExecutor(executor, threads);
     this.shared = executor instanceof ClientThreads ? threads.workers : null;
     this.directDeliveries = new SerialTasks(threads);
     this.directListeners = new SerialTasks(threads);
@@ -310,32 +309,13 @@ public final class Completions {
     call.end();
   }
 
-  /**
-   * Runs a task on the callback executor. It runs on the client's threads instead if it needs them,
-   * if the executor rejects it, or if the executor would run it on a network or timer thread.
-   */
+  /** Runs a task as {@link CallbackExecutor#execute} does. */
   void execute(Runnable task) {
     execute(task, directListeners);
   }
 
   private void execute(Runnable task, Executor ifCritical) {
-    try {
-      if (shared != null || task instanceof ClientThreads.Task) {
-        threads.execute(task);
-      } else {
-        executor.execute(
-            () -> {
-              if (CriticalThreads.isCurrent()) {
-                (isFinished ? threads : ifCritical).execute(task);
-              } else {
-                task.run();
-              }
-            });
-      }
-    } catch (RuntimeException e) {
-      // The user's executor was shut down or is full; the futures must complete anyway.
-      threads.execute(task);
-    }
+    executor.execute(task, diverted -> (isFinished ? threads : ifCritical).execute(diverted));
   }
 
   /**

@@ -1,0 +1,85 @@
+package io.ratiskv.client.internal.engine;
+
+import io.ratiskv.internal.CriticalThreads;
+import java.util.concurrent.Executor;
+
+/**
+ * Chooses the thread for the application's callbacks. They run inside the application's executor,
+ * which may wrap them in a lock or a context, but never on a network or timer thread. Thread-safe.
+ */
+final class CallbackExecutor {
+  private final Executor executor;
+  private final ClientThreads threads;
+
+  /** Whether the executor has started a task on a network or timer thread. */
+  private volatile boolean usesCaller;
+
+  /** Whether it has started a task on another thread than the one that submitted it. */
+  private volatile boolean hasThreads;
+
+  CallbackExecutor(Executor executor, ClientThreads threads) {
+    this.executor = executor;
+    this.threads = threads;
+  }
+
+  /**
+   * Runs a task in the executor. It runs on the client's threads instead if it needs them, or if
+   * the executor rejects it.
+   *
+   * @param detour supplies the thread that submits the task instead of a network or timer thread
+   */
+  void execute(Runnable task, Executor detour) {
+    if (executor instanceof ClientThreads || task instanceof ClientThreads.Task) {
+      threads.execute(task);
+    } else if (usesCaller && !hasThreads && CriticalThreads.isCurrent()) {
+      // This thread must not even enter the executor, whose lock a slow callback may hold.
+      divert(task, detour);
+    } else {
+      new Submission(task, detour).submit(/* isDiverted= */ false);
+    }
+  }
+
+  private void divert(Runnable task, Executor detour) {
+    detour.execute(() -> new Submission(task, detour).submit(/* isDiverted= */ true));
+  }
+
+  private final class Submission implements Runnable {
+    private final Thread submitter = Thread.currentThread();
+    private final Runnable task;
+    private final Executor detour;
+
+    /** Matters only if the submitter itself has run the task. */
+    private boolean hasStarted;
+
+    Submission(Runnable task, Executor detour) {
+      this.task = task;
+      this.detour = detour;
+    }
+
+    void submit(boolean isDiverted) {
+      try {
+        executor.execute(this);
+      } catch (RuntimeException e) {
+        if (isDiverted && hasStarted) {
+          throw e;
+        }
+        // The executor was shut down or is full; the futures must complete anyway.
+        threads.execute(task);
+      }
+    }
+
+    @Override
+    public void run() {
+      if (CriticalThreads.isCurrent()) {
+        usesCaller = true;
+        divert(task, detour);
+        return;
+      }
+      if (!hasThreads && !Thread.currentThread().equals(submitter)) {
+        hasThreads = true;
+      }
+      hasStarted = true;
+      task.run();
+    }
+  }
+}
