@@ -133,6 +133,7 @@ class ProcessCopiesTest {
     stream.takeBatch();
     pause();
     KvFuture<PutResult> later = client.put("k", "after");
+    stream.takeOpen();
     stream.assertNothingSent();
     reconnect();
 
@@ -164,14 +165,50 @@ class ProcessCopiesTest {
   }
 
   @Test
-  void aResponseFromBeforeASecondPauseDoesNotConfirmTheSession() {
+  void aResponseFromBeforeASecondPauseReleasesOnlyTheWritesThatAllCopiesHave() {
     pause();
-    KvFuture<PutResult> put = client.put("k", "after");
+    KvFuture<PutResult> shared = client.put("k", "in all copies");
     stream.takeOpen();
     pause();
+    KvFuture<PutResult> own = client.put("k", "in this copy");
     stream.reply(Messages.opened(nonce, 9));
+    assertThat(Messages.operations(stream.takeBatch()).getOperationCount()).isOne();
     stream.takeOpen();
     reconnect();
+
+    assertAppliedAs(shared, 9, 2);
+    assertThat(open(10)).isNotEqualTo(nonce);
+    assertAppliedAs(own, 10, 1);
+  }
+
+  @Test
+  void aProcessThatIsFrozenBeforeEveryResponseSendsItsWritesInTheNextInvocation() {
+    pause();
+    Runnable answerBatch = () -> {};
+    for (int sequence = 2; sequence < 6; sequence++) {
+      var unused = client.put("k", "before the check");
+      stream.takeOpen();
+      unused = client.put("k", "after the check");
+      pause();
+      answerBatch.run();
+      stream.reply(Messages.opened(nonce, 9));
+
+      Batch batch = stream.takeBatch();
+      assertThat(batch.getSequence()).isEqualTo(sequence);
+      assertThat(Messages.operations(batch).getOperationCount()).isEqualTo(2);
+      answerBatch = () -> stream.reply(applied(batch, 20));
+    }
+  }
+
+  @Test
+  void theSequenceNumberOfAWriteThatOnlyThisCopyHasDroppedIsNeverReused() {
+    pause();
+    KvFuture<PutResult> dropped = client.put("k", "equal");
+    stream.takeOpen();
+    pause();
+    dropped.cancel(false);
+    stream.reply(Messages.opened(nonce, 9));
+    KvFuture<PutResult> put = client.put("k", "equal");
 
     assertThat(open(10)).isNotEqualTo(nonce);
     assertAppliedAs(put, 10, 1);

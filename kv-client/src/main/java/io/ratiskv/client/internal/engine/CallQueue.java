@@ -112,8 +112,21 @@ final class CallQueue<C extends PendingCall<?>> {
     return calls.remove();
   }
 
+  /** Returns a new queue with the leading calls, up to the one that fills a batch. */
+  CallQueue<C> copyOfHead() {
+    CallQueue<C> head = new CallQueue<>();
+    for (var each = calls.iterator(); each.hasNext() && !head.isFull(); ) {
+      head.add(each.next());
+    }
+    return head;
+  }
+
   void removeSettled() {
-    if (calls.removeIf(PendingCall::isSettled)) {
+    removeIf(PendingCall::isSettled);
+  }
+
+  void removeIf(Predicate<? super C> test) {
+    if (calls.removeIf(test)) {
       operations = 0;
       bytes = 0;
       calls.forEach(call -> count(call, 1));

@@ -15,7 +15,11 @@ import org.jspecify.annotations.Nullable;
  * So after a pause, the nonce is known to be exclusive once the stream from before the pause has
  * answered a new request. If that stream is lost first, the nonce must be replaced. A copy may see
  * its pause only when its clock is corrected, after it has reconnected. So only the stream on which
- * the nonce was first sent counts. Guarded by the engine's lock.
+ * the nonce was first sent counts.
+ *
+ * <p>The first session that a client replaces is left to expire, because the original process may
+ * still use it. Later ones are closed, unless one of their writes may still be resolved. Guarded by
+ * the engine's lock.
  */
 final class SessionNonce {
   private static final SecureRandom RANDOM = new SecureRandom();
@@ -60,6 +64,15 @@ final class SessionNonce {
 
   boolean is(ByteString other) {
     return other.equals(bytes);
+  }
+
+  boolean hasPausedSinceSend() {
+    return pausedNanos.getAsLong() != pausedAtSend;
+  }
+
+  /** Records that a copy may use the session's next sequence number. */
+  void giveUp() {
+    mayBeShared = true;
   }
 
   /** Records the response to the last {@link #send}. */

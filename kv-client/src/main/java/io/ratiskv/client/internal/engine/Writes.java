@@ -15,8 +15,10 @@ import io.ratiskv.protocol.v1.OpenSession;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.SessionOpened;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +58,14 @@ final class Writes {
     /** Whether the application may resolve a write of this session. Written by any thread. */
     private final AtomicBoolean isResolvable = new AtomicBoolean();
 
+    /**
+     * The first writes that were queued before any pause that followed the request to open the
+     * session. Null unless that request is pending, or has just got its response.
+     */
+    private @Nullable CallQueue<PendingWrite> beforePause;
+
+    private boolean isOpenAnswered;
+
     Session(SessionNonce nonce) {
       this.nonce = nonce;
     }
@@ -91,6 +101,10 @@ final class Writes {
   }
 
   void add(PendingWrite write) {
+    CallQueue<PendingWrite> early = session.beforePause;
+    if (early != null && !early.isFull() && !session.nonce.hasPausedSinceSend()) {
+      early.add(write);
+    }
     if (write.isUrgent()) {
       // Reads check only the ticket at the head of the queue. Ticket 0 makes them wait, so that
       // they cannot overtake the writes behind this one.
@@ -148,6 +162,13 @@ final class Writes {
     if (backoff.isOn(now)) {
       return;
     }
+    CallQueue<PendingWrite> early = session.beforePause;
+    if (early != null && session.isOpenAnswered) {
+      session.beforePause = null;
+      if (!early.isEmpty() && !session.nonce.isExclusive() && !session.nonce.mayBeShared()) {
+        numberDespitePause(early.take(write -> true, now), to, deadlineNanos, now);
+      }
+    }
     if (session.nonce.mayBeShared() && session.inFlight.isEmpty()) {
       // The first session is left to expire, because the process that was copied may still use it.
       // Later ones are closed, or a process that is frozen often would exhaust the servers' limit.
@@ -172,9 +193,17 @@ final class Writes {
         batch.send(to, session.firstUnanswered(), now);
       }
     }
+    if (mayNumber) {
+      sendQueued(to, deadlineNanos, now);
+    } else if (!session.nonce.mayBeShared()) {
+      // The next pause may come before the responses to the batches in flight.
+      open(to, now);
+    }
+  }
+
+  private void sendQueued(Connection to, long deadlineNanos, long now) {
     long lastFree = watches.lastFreeTicket(deadlineNanos, now);
-    while (mayNumber
-        && session.nextSequence - session.firstUnanswered() < Limits.SESSION_WINDOW
+    while (hasFreeSequence()
         && queue.holdsUpTo(lastFree)
         && queue.isDue(session.inFlight.size(), oldestSentNanos(now), to.latencyNanos(), now)) {
       List<PendingWrite> writes = queue.take(write -> write.ticket() <= lastFree, now);
@@ -190,6 +219,39 @@ final class Writes {
     }
   }
 
+  private boolean hasFreeSequence() {
+    return session.nextSequence - session.firstUnanswered() < Limits.SESSION_WINDOW;
+  }
+
+  /**
+   * Numbers a batch although the process has paused again since it requested the session's check.
+   * Otherwise a process that never runs for a whole round trip would never write.
+   *
+   * <p>Several copies may have received the response, but all of them have these same writes. Each
+   * gives them the next sequence number, or else gives up the session, so no later write is taken
+   * for one of them. Writes time out in the same order in all copies, so batches that lack
+   * different writes differ in length, and the servers tell them apart.
+   */
+  private void numberDespitePause(
+      List<PendingWrite> writes, Connection to, long deadlineNanos, long now) {
+    long lastFree = watches.lastFreeTicket(deadlineNanos, now);
+    writes.removeIf(write -> write.failure() != null && write.failure().kind() == Kind.TIMED_OUT);
+    Predicate<PendingWrite> isReady =
+        write ->
+            !write.isSettled()
+                && write.ticket() <= lastFree
+                && write.isValidIn(session.epoch)
+                && write.featureLevel() <= to.featureLevel();
+    if (!writes.isEmpty() && hasFreeSequence() && writes.stream().allMatch(isReady)) {
+      // Renewals come first, as they do in the queue.
+      writes.sort(Comparator.comparingLong(PendingWrite::ticket));
+      var unused = number(writes, now);
+      queue.removeIf(write -> write.id() != null);
+    } else {
+      session.nonce.giveUp();
+    }
+  }
+
   private long oldestSentNanos(long now) {
     WriteBatch oldest = session.inFlight.peek();
     return oldest == null ? now : oldest.sentNanos();
@@ -198,6 +260,8 @@ final class Writes {
   private void open(Connection to, long now) {
     if ((hasSession() || !queue.isEmpty()) && !to.awaits(session)) {
       OpenSession open = OpenSession.newBuilder().setNonce(session.nonce.send()).build();
+      session.beforePause = queue.copyOfHead();
+      session.isOpenAnswered = false;
       to.send(session, now, () -> ClientMessage.newBuilder().setOpen(open).build());
     }
   }
@@ -233,6 +297,7 @@ final class Writes {
     }
     by.end(session);
     session.nonce.answered();
+    session.isOpenAnswered = true;
     backoff.reset();
     if (isLower) {
       LOG.warn(
