@@ -13,8 +13,9 @@ import java.util.concurrent.locks.LockSupport;
  * abort a call in its turn. Other clients cannot queue, so some turns stay idle for them.
  *
  * <p>A turn is of no use against other clients and plain writes. So after a slow function has lost
- * in its turn, it runs without one for as many attempts as it has lost in that way. It then takes a
- * turn again, because the other writer may be gone, and only a turn holds off its own client.
+ * in its turn more than once, it runs without one for as many attempts as it has lost in that way.
+ * It then takes a turn again, because the other writer may be gone, and only a turn holds off its
+ * own client.
  */
 final class Contention implements AutoCloseable {
   /** A client that always wins cannot see its rivals, so it pauses at random. */
@@ -72,7 +73,9 @@ final class Contention implements AutoCloseable {
   void awaitRetry(Footprint used, boolean hasLostInTurn) {
     commitsPerPause = hasLostInTurn ? COMMITS_PER_PAUSE_AFTER_LOSS : commitsPerPause;
     if ((hasLostInTurn || turn.isHeld()) && hasWastedTurn(used)) {
-      turnsToSkip = ++wastedTurns;
+      wastedTurns++;
+      // One loss may be due to a single write, so the next turn may well succeed.
+      turnsToSkip = wastedTurns > 1 ? wastedTurns : 0;
     }
     Footprint wanted = turnsToSkip > 0 ? Footprint.NONE : used;
     turnsToSkip = Math.max(0, turnsToSkip - 1);

@@ -300,8 +300,8 @@ class TransactRetriesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aSlowJobThatLosesInItsTurnTakesEverFewerTurns(boolean inFunction) {
-    assertThat(turnsOfAJobThatAlwaysLoses(Duration.ofSeconds(4), inFunction)).isEqualTo("-T-T--T");
+  void aSlowJobThatLosesInItsTurnTwiceTakesEverFewerTurns(boolean inFunction) {
+    assertThat(turnsOfAJobThatAlwaysLoses(Duration.ofSeconds(4), inFunction)).isEqualTo("-TT--T-");
   }
 
   @Test
