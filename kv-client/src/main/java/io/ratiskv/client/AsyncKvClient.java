@@ -267,7 +267,7 @@ public final class AsyncKvClient implements AutoCloseable {
     requireNonNull(scan, "scan");
     return subscriber -> {
       requireNonNull(subscriber, "subscriber");
-      new ScanSubscription(calls.scan(scan), subscriber).begin();
+      new ScanSubscription(calls.scan(scan), calls.plainReads(), subscriber).begin();
     };
   }
 

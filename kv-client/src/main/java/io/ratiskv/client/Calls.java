@@ -37,15 +37,21 @@ final class Calls {
       MapPuts puts,
       Map<Thread, TxRunner> running,
       Semaphore retryViews,
+      boolean isStrict,
       @Nullable CallListener listener,
       @Nullable CallTracer tracer) {
-    Shared(Engine engine, @Nullable CallListener listener, @Nullable CallTracer tracer) {
+    Shared(
+        Engine engine,
+        boolean isStrict,
+        @Nullable CallListener listener,
+        @Nullable CallTracer tracer) {
       this(
           engine,
           new Turns(),
           new MapPuts(),
           new ConcurrentHashMap<>(),
           new Semaphore(TxReader.MAX_VIEWS),
+          isStrict,
           listener,
           tracer);
     }
@@ -104,6 +110,17 @@ final class Calls {
 
   Map<Thread, TxRunner> running() {
     return shared.running();
+  }
+
+  /** Returns where to record the keys of a plain read that the current thread starts now. */
+  PlainReads plainReads() {
+    TxRunner transaction = running().get(Thread.currentThread());
+    return transaction == null ? PlainReads.UNCHECKED : transaction.plainReads();
+  }
+
+  /** Returns the value of {@link KvClientBuilder#strictTransactions}. */
+  boolean isStrict() {
+    return shared.isStrict();
   }
 
   Semaphore retryViews() {

@@ -26,6 +26,7 @@ public final class KvClientBuilder {
   private List<Endpoint> endpoints = List.of();
   private String cluster = "";
   private boolean rejectsReset;
+  private boolean strictTransactions;
   private long timeoutNanos = Duration.ofSeconds(10).toNanos();
   private long closeTimeoutNanos = Engine.DEFAULT_CLOSE_NANOS;
   private int maxPendingOperations = 16_384;
@@ -76,6 +77,17 @@ public final class KvClientBuilder {
    */
   public KvClientBuilder rejectClusterReset(boolean rejects) {
     rejectsReset = rejects;
+    return this;
+  }
+
+  /**
+   * Sets what happens if a function of {@link KvClient#transact} violates the {@linkplain Tx rule
+   * for plain calls}. If true, an {@link IllegalStateException} is thrown before the write is sent,
+   * even by an asynchronous call, and the transaction cannot commit. Default: false; the client
+   * logs a warning, and continues.
+   */
+  public KvClientBuilder strictTransactions(boolean isStrict) {
+    strictTransactions = isStrict;
     return this;
   }
 
@@ -160,8 +172,9 @@ public final class KvClientBuilder {
 
   /**
    * Sets the executor that completes futures and runs listeners. Default: daemon threads of the
-   * library, which also run the tasks that this executor rejects, or would run on one of the
-   * library's network or timer threads. Those threads call {@code execute}, which must not block.
+   * library, which also run the tasks that this executor rejects. The library's network and timer
+   * threads call {@code execute}, which must not block. If the executor would run a task on such a
+   * thread, another thread of the library submits that task again.
    *
    * <p>By default, all clients of an application complete their futures on one small pool. If
    * callbacks block all its threads, other futures complete about 40 ms late, and additional
@@ -230,7 +243,7 @@ public final class KvClientBuilder {
             callbacks,
             tuning);
     Engine engine = new Engine(settings, network, closeTimeoutNanos);
-    Calls.Shared shared = new Calls.Shared(engine, callListener, callTracer);
+    Calls.Shared shared = new Calls.Shared(engine, strictTransactions, callListener, callTracer);
     Calls calls = new Calls(shared, timeoutNanos, false);
     return new AsyncKvClient(calls, closeTimeoutNanos);
   }

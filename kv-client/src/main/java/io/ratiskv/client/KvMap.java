@@ -42,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Iteration</b> is in the order of the encoded keys and weakly consistent: it reads one page
  * at a time, and may or may not show concurrent changes. It resumes after a lost connection. A
  * change through an iterator or its entries affects the stored key that was read, even if the codec
- * would encode that key differently.
+ * would encode that key differently. As in any map, {@code toString}, {@code equals} and {@code
+ * hashCode} iterate, so logging a map reads and prints every value.
  *
  * @param <K> the type of the keys; with the prefix, an encoded key has at most 4,096 bytes
  * @param <V> the type of the values; an encoded value has at most 1 MiB
@@ -108,7 +109,8 @@ public final class KvMap<K, V> extends AbstractMap<K, V> implements ConcurrentMa
 
   /**
    * Returns an unmodifiable copy of consecutive entries, from one {@linkplain KvClient#scan(Scan)
-   * scan} in the order of the encoded keys. Only the last page is shorter than the limit.
+   * scan} in the order of the encoded keys. Only the last page is shorter than the limit. A lost
+   * connection restarts the scan, within the timeout.
    *
    * @param after the last key of the previous page, which need not exist; null for the first page
    * @param limit at least 1

@@ -103,6 +103,7 @@ final class LeaderReadView implements ReadView, AutoCloseable {
     checkOpen();
     keys.forEach(key -> OperationFactory.checkKey(key, "key"));
     List<ByteString> names = keys.stream().map(ByteString::copyFrom).toList();
+    calls.plainReads().addKeys(names);
     GetResult unchanged = names.size() == 1 ? getIfUnchanged(names.get(0)) : null;
     if (unchanged != null) {
       return List.of(unchanged);
@@ -201,6 +202,7 @@ final class LeaderReadView implements ReadView, AutoCloseable {
 
   /** Fetches the next page of a scan when the previous one is consumed. */
   private final class Entries extends Spliterators.AbstractSpliterator<Entry> {
+    private final PlainReads plainReads = calls.plainReads();
     private Iterator<io.ratiskv.protocol.v1.Entry> page = Collections.emptyIterator();
 
     /** What follows the current page; null if nothing does. */
@@ -219,7 +221,7 @@ final class LeaderReadView implements ReadView, AutoCloseable {
       if (!page.hasNext()) {
         return false;
       }
-      action.accept(Entry.of(page.next()));
+      action.accept(plainReads.addEntry(Entry.of(page.next())));
       return true;
     }
 

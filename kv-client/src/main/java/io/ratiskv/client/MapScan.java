@@ -133,7 +133,10 @@ public final class MapScan<K, V> {
     return new KeyRange(request.getFrom(), request.getEnd());
   }
 
-  /** Reads the entries into an unmodifiable list. */
+  /**
+   * Reads the entries into an unmodifiable list. A lost connection restarts the read, within the
+   * timeout.
+   */
   public List<Map.Entry<K, V>> list() {
     return view == null ? store.scan(scan) : store.decode(view.scan(scan));
   }
@@ -156,9 +159,8 @@ public final class MapScan<K, V> {
     if (scan.request().getLimit() == 0) {
       return view == null ? store.client().count(range()) : view.count(range());
     }
-    try (Stream<Entry> keys = stored(scan.keysOnly())) {
-      return keys.count();
-    }
+    Scan keys = scan.keysOnly();
+    return view == null ? store.readAll(keys, Stream::count) : view.stream(keys).count();
   }
 
   private Stream<Entry> stored(Scan raw) {

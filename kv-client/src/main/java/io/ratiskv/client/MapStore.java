@@ -3,6 +3,7 @@ package io.ratiskv.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -76,8 +77,29 @@ final class MapStore<K, V> {
   }
 
   List<Map.Entry<K, V>> scan(Scan scan) {
-    try (Stream<Entry> entries = kv.scan(scan)) {
-      return decode(entries.toList());
+    List<Entry> entries = readAll(scan, Stream::toList);
+    return decode(kv.async().calls().plainReads().addEntries(entries));
+  }
+
+  /**
+   * Reduces a whole scan to a result. If the connection is lost partway, the scan starts again on a
+   * new state, as long as the client's timeout has not passed since the call.
+   */
+  <R> R readAll(Scan scan, Function<Stream<Entry>, R> reduce) {
+    long end = System.nanoTime() + kv.async().calls().timeoutNanos();
+    KvClient client = kv;
+    while (true) {
+      boolean[] hasEntries = {false};
+      try (Stream<Entry> entries = client.scan(scan, PlainReads.UNCHECKED)) {
+        return reduce.apply(entries.peek(entry -> hasEntries[0] = true));
+      } catch (UnavailableException e) {
+        long left = end - System.nanoTime();
+        // Until its first entry, a scan retries whatever can be retried.
+        if (!hasEntries[0] || left <= 0) {
+          throw e;
+        }
+        client = kv.withTimeout(Duration.ofNanos(left));
+      }
     }
   }
 
@@ -182,7 +204,7 @@ final class MapStore<K, V> {
   }
 
   boolean isEmpty() {
-    try (Stream<Entry> first = kv.scan(Scan.of(range).keysOnly().limit(1))) {
+    try (Stream<Entry> first = kv.scan(Scan.of(range).keysOnly().limit(1), PlainReads.UNCHECKED)) {
       return first.findAny().isEmpty();
     }
   }

@@ -34,6 +34,7 @@ public final class Mirror implements AutoCloseable {
   /** How long to wait for a version before querying the server. Most writes arrive sooner. */
   private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+  private final Calls calls;
   private final KeyRange range;
   private final List<Runnable> actions = new CopyOnWriteArrayList<>();
   private final List<Runnable> signals = new CopyOnWriteArrayList<>();
@@ -67,6 +68,7 @@ public final class Mirror implements AutoCloseable {
    * @param firstNanos the mirror fails if the initial state takes longer than this
    */
   Mirror(Calls calls, KeyRange range, long firstNanos) {
+    this.calls = calls;
     this.range = range;
     this.callbacks = calls.engine()::execute;
     this.background = calls::inBackground;
@@ -127,6 +129,7 @@ public final class Mirror implements AutoCloseable {
           "the key is not in the range of the mirror: " + bytes.toStringUtf8());
     }
     awaitState();
+    calls.plainReads().addKeys(List.of(bytes));
     synchronized (entries) {
       return GetResult.of(entries.get(bytes));
     }
@@ -140,9 +143,11 @@ public final class Mirror implements AutoCloseable {
   /** Returns a consistent view of all entries, in key order. */
   public List<Entry> entries() {
     awaitState();
+    List<Entry> all;
     synchronized (entries) {
-      return List.copyOf(entries.values());
+      all = List.copyOf(entries.values());
     }
+    return calls.plainReads().addEntries(all);
   }
 
   /** Returns the version up to which the mirror reflects every write. */

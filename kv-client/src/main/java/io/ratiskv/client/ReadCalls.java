@@ -28,15 +28,18 @@ final class ReadCalls {
 
   KvFuture<GetResult> get(byte[] key) {
     OperationFactory.checkKey(key, "key");
-    PendingRead call = new PendingRead(List.of(ByteString.copyFrom(key)), timeoutNanos, direct);
+    List<ByteString> keys = List.of(ByteString.copyFrom(key));
+    calls.plainReads().addKeys(keys);
+    PendingRead call = new PendingRead(keys, timeoutNanos, direct);
     return calls.submit(Kind.GET, call, results -> new GetResult(results.get(0)));
   }
 
   /** Starts a stale get, which no listener or tracer sees. */
   KvFuture<StaleReads.Result> getStale(byte[] key) {
     OperationFactory.checkKey(key, "key");
-    PendingRead call =
-        PendingRead.stale(ByteString.copyFrom(key), ReadCalls::staleScanOf, timeoutNanos, direct);
+    ByteString name = ByteString.copyFrom(key);
+    calls.plainReads().addKeys(List.of(name));
+    PendingRead call = PendingRead.stale(name, ReadCalls::staleScanOf, timeoutNanos, direct);
     return calls.submit(
         Kind.GET,
         UNREPORTED,
@@ -59,6 +62,7 @@ final class ReadCalls {
     }
     keys.forEach(key -> OperationFactory.checkKey(key, "key"));
     List<ByteString> copies = keys.stream().map(ByteString::copyFrom).toList();
+    calls.plainReads().addKeys(copies);
     return read(kind, new PendingRead(copies, timeoutNanos, direct), result);
   }
 

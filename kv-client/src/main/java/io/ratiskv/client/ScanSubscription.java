@@ -16,6 +16,7 @@ final class ScanSubscription implements Flow.Subscription {
   private final AtomicLong demand = new AtomicLong();
 
   private final ScanCall scan;
+  private final PlainReads plainReads;
   private volatile boolean isTerminated;
   private volatile @Nullable IllegalArgumentException invalidRequest;
 
@@ -24,8 +25,10 @@ final class ScanSubscription implements Flow.Subscription {
 
   private boolean isLastPage;
 
-  ScanSubscription(ScanCall scan, Flow.Subscriber<? super Entry> subscriber) {
+  ScanSubscription(
+      ScanCall scan, PlainReads plainReads, Flow.Subscriber<? super Entry> subscriber) {
     this.scan = scan;
+    this.plainReads = plainReads;
     this.subscriber = subscriber;
   }
 
@@ -67,7 +70,7 @@ final class ScanSubscription implements Flow.Subscription {
           return;
         }
         demand.decrementAndGet();
-        pass(Entry.of(page.next()));
+        pass(plainReads.addEntry(Entry.of(page.next())));
       } else if (isLastPage) {
         end(null);
       } else {

@@ -31,10 +31,54 @@ import org.jspecify.annotations.Nullable;
  * <p>Once a method has thrown a {@link KvException}, or the exception that signals a conflict, the
  * attempt cannot commit, even if the function catches it. Every method throws {@link
  * IllegalStateException} on another thread than the function's, or after the function has returned.
+ *
+ * <h2>Plain calls</h2>
+ *
+ * <p>A call on the client or a {@link KvMap} inside the function is a <i>plain call</i>. It is not
+ * part of the transaction. <b>In one attempt, a plain call must not write what the transaction has
+ * read, and the transaction must not overwrite or delete a key that only a plain call has read.</b>
+ * A violation logs a warning, once for each lambda expression or class that is passed to {@code
+ * transact}. With {@link KvClientBuilder#strictTransactions}, it throws instead. {@link
+ * #outside(Supplier)} marks the plain calls that are intended.
+ *
+ * <ul>
+ *   <li>Only calls that the function's thread makes on the same client are checked.
+ *   <li>A plain write counts in both branches, whether or not its conditions hold. A new key in a
+ *       scanned range counts too. Changing an expiry or closing a lease does not.
+ *   <li>A plain get reads its keys even if they are missing, a scan reads the keys that it returns,
+ *       and a count reads none. This includes stale reads, read views, mirrors, and the read in a
+ *       method such as {@link KvMap#computeIfAbsent}. An attempt remembers the last 10,000 keys of
+ *       plain gets, and the last 10,000 of plain scans.
+ *   <li>An increment or append of the transaction overwrites nothing.
+ * </ul>
+ *
+ * <h2>Repeated plain writes</h2>
+ *
+ * <p>A plain write that changes what the function has read makes the function run again. If it then
+ * tries to repeat that write, or to change another key of the same scan, it gets an {@link
+ * IllegalStateException}, in either mode and even in {@code outside}. The first write stays in
+ * effect.
+ *
+ * <ul>
+ *   <li>A write is no repeat if a get finds its key missing again, or if it changes another key of
+ *       the scan that was written since the earlier attempt, as a cleanup of outdated keys does.
+ *   <li>A write with a condition is no repeat if the condition fails, or if it only restores a
+ *       value that was replaced since, unless both of its branches change the key. The servers
+ *       decide whether the condition holds, and even an asynchronous call waits for their response.
+ *   <li>A key that only the {@code otherwise} branch changes is checked only if the function's
+ *       reads show that a condition on existence, version or value fails.
+ *   <li>An asynchronous write counts as applied until its future reports otherwise.
+ *   <li>A put is a repeat even if its key was replaced or deleted since, if the same plain write
+ *       increments or appends to another key, or changes the key in both branches.
+ * </ul>
  */
 public final class Tx implements ReadView {
   private final ReadSet reads;
   private final WriteSet writes;
+  private final Calls calls;
+
+  /** Null if this attempt implements a plain call, such as the update of a map. */
+  private final @Nullable PlainCallRule rule;
 
   /** The function's thread; null once the function has returned. */
   private @Nullable Thread owner = Thread.currentThread();
@@ -42,9 +86,11 @@ public final class Tx implements ReadView {
   /** Why the attempt cannot commit; null if it can. */
   private @Nullable RuntimeException failure;
 
-  Tx(ReadSet reads, WriteSet writes) {
+  Tx(ReadSet reads, WriteSet writes, Calls calls, @Nullable PlainCallRule rule) {
     this.reads = reads;
     this.writes = writes;
+    this.calls = calls;
+    this.rule = rule;
   }
 
   /**
@@ -87,6 +133,7 @@ public final class Tx implements ReadView {
         () -> {
           keys.forEach(key -> OperationFactory.checkKey(key, "key"));
           List<ByteString> names = keys.stream().map(ByteString::copyFrom).toList();
+          plainReads().addKeys(names);
           reads.load(names.stream().filter(writes::dependsOnStored).toList());
           return names.stream().map(this::loaded).toList();
         });
@@ -112,7 +159,7 @@ public final class Tx implements ReadView {
    */
   @Override
   public List<Entry> scan(Scan scan) {
-    return call(() -> scanWithOwnWrites(scan.request()));
+    return plainReads().addEntries(call(() -> scanWithOwnWrites(scan.request())));
   }
 
   /** Streams the result of {@link #scan(Scan)}, which is read in full first. */
@@ -124,7 +171,7 @@ public final class Tx implements ReadView {
   /** Counts the keys of a range, with the conflicts and limits of {@link #scan(Scan)}. */
   @Override
   public long count(KeyRange range) {
-    return scan(Scan.of(range).keysOnly()).size();
+    return call(() -> scanWithOwnWrites(Scan.of(range).keysOnly().request())).size();
   }
 
   private List<Entry> scanWithOwnWrites(ScanRequest request) {
@@ -256,8 +303,46 @@ public final class Tx implements ReadView {
         });
   }
 
-  private void write(Supplier<Operation> operation) {
-    run(() -> writes.add(operation.get()));
+  /**
+   * Runs intended plain calls on this thread, and returns their result. They take effect
+   * immediately, in every attempt, and even if the transaction does not commit. Their exceptions
+   * reach the function unchanged, and do not fail the attempt.
+   *
+   * <p>Nothing that {@code plainCalls} does is checked against the {@linkplain Tx rule for plain
+   * calls}. That includes its writes through this object, which remain part of the transaction. It
+   * cannot start another {@code transact}.
+   */
+  public <R extends @Nullable Object> R outside(Supplier<? extends R> plainCalls) {
+    requireNonNull(plainCalls, "plainCalls");
+    checkOwner();
+    return rule == null ? plainCalls.get() : rule.outside(plainCalls);
+  }
+
+  /** Runs intended plain calls that have no result; see {@link #outside(Supplier)}. */
+  public void outside(Runnable plainCalls) {
+    requireNonNull(plainCalls, "plainCalls");
+    var unused =
+        outside(
+            () -> {
+              plainCalls.run();
+              return this;
+            });
+  }
+
+  /** Returns where to record this object's reads, which are plain unless it belongs to transact. */
+  private PlainReads plainReads() {
+    return rule == null ? calls.plainReads() : PlainReads.UNCHECKED;
+  }
+
+  private void write(Supplier<Operation> factory) {
+    run(
+        () -> {
+          Operation operation = factory.get();
+          if (rule != null) {
+            rule.checkOwnWrite(this, operation);
+          }
+          writes.add(operation);
+        });
   }
 
   private void run(Runnable step) {
@@ -269,11 +354,15 @@ public final class Tx implements ReadView {
             });
   }
 
-  private <R> R call(Supplier<R> step) {
+  private void checkOwner() {
     if (!Thread.currentThread().equals(owner)) {
       throw new IllegalStateException(
           "a Tx can be used only by the thread of its function, until that returns");
     }
+  }
+
+  private <R> R call(Supplier<R> step) {
+    checkOwner();
     throwIfFailed();
     try {
       R result = step.get();

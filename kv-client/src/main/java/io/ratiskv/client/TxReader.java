@@ -160,7 +160,9 @@ final class TxReader {
     if (permits.tryAcquire()) {
       try {
         // A transaction must not queue behind reports, one of which may be its caller.
-        readView = LeaderReadView.open(new ReadViewCalls(calls), /* isNested= */ true);
+        readView =
+            LeaderReadView.open(
+                new ReadViewCalls(calls, /* isPlain= */ false), /* isNested= */ true);
         leaderLacksViews = readView == null;
       } catch (DeadlineExceededException e) {
         throw deadline.explain(e);

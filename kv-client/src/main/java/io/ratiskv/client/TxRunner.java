@@ -1,5 +1,7 @@
 package io.ratiskv.client;
 
+import static java.util.Objects.requireNonNull;
+
 import io.ratiskv.client.CallListener.End;
 import io.ratiskv.client.CallListener.Kind;
 import io.ratiskv.protocol.Limits;
@@ -25,6 +27,11 @@ final class TxRunner {
 
   /** Null unless this is a {@link KvClient#transact}. */
   private @Nullable PlainWrites plainWrites;
+
+  /** The check of the latest attempt. Null unless this is a {@link KvClient#transact}. */
+  private @Nullable PlainCallRule rule;
+
+  private @Nullable Tx latest;
 
   /** Whether the latest attempt has made a plain write. */
   private boolean hasPlainWrite;
@@ -89,10 +96,31 @@ final class TxRunner {
    * parameters and the result are those of {@link PlainWrites#check}.
    */
   PlainWrites.@Nullable Sent beforePlainWrite(Operation operation, boolean isMapUpdate) {
+    if (rule != null) {
+      rule.checkPlainWrite(requireNonNull(latest), operation);
+    }
     hasPlainWrite = true;
     reader.expire();
     var ofOuter = outer == null ? null : outer.beforePlainWrite(operation, isMapUpdate);
     return plainWrites == null ? ofOuter : plainWrites.check(operation, isMapUpdate);
+  }
+
+  /** Implements {@link Calls#plainReads} for the function's thread. */
+  PlainReads plainReads() {
+    if (rule != null) {
+      return rule.plainReads();
+    }
+    return outer == null ? PlainReads.UNCHECKED : outer.plainReads();
+  }
+
+  private Tx startAttempt(ReadSet reads, WriteSet writes, Class<?> function) {
+    rule = plainWrites == null ? null : new PlainCallRule(reads, function, calls.isStrict());
+    latest = new Tx(reads, writes, calls, rule);
+    hasPlainWrite = false;
+    if (plainWrites != null) {
+      plainWrites.startAttempt(latest, reads);
+    }
+    return latest;
   }
 
   private <R extends @Nullable Object> R run(Function<? super Tx, ? extends R> function) {
@@ -101,11 +129,7 @@ final class TxRunner {
       while (true) {
         ReadSet reads = new ReadSet(reader);
         WriteSet writes = new WriteSet();
-        Tx tx = new Tx(reads, writes);
-        hasPlainWrite = false;
-        if (plainWrites != null) {
-          plainWrites.startAttempt(tx, reads);
-        }
+        Tx tx = startAttempt(reads, writes, function.getClass());
         R result;
         try {
           result = apply(function, tx);
@@ -136,6 +160,9 @@ final class TxRunner {
     try {
       R result = function.apply(tx);
       tx.throwIfFailed();
+      if (rule != null) {
+        rule.checkCommit(tx);
+      }
       return result;
     } finally {
       tx.end();

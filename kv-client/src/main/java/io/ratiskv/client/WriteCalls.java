@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.ratiskv.client.CallListener.Kind;
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.LimitMessages;
+import io.ratiskv.client.internal.Refusals;
 import io.ratiskv.client.internal.engine.BatchResponse;
 import io.ratiskv.client.internal.engine.PendingResolve;
 import io.ratiskv.client.internal.engine.PendingWrite;
@@ -15,6 +16,7 @@ import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
 import java.util.List;
 import java.util.function.Function;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /** Validates and encodes each write, submits it, and converts the reply to a result. */
@@ -113,6 +115,7 @@ final class WriteCalls {
     ExecutionOrder order = transaction.executionOrder();
     Write write = prepare(operation(order.toSend(parts)), /* isMapUpdate= */ false);
     PendingWrite call = write.call;
+    PlainReads plainReads = calls.plainReads();
     leases.forEach(step -> step.submitting(call));
     return submit(
         Kind.TRANSACTION,
@@ -124,12 +127,19 @@ final class WriteCalls {
           var result = applied ? order.inCallOrder(received) : received;
           int executed = result.getNumbersCount();
           leases.forEach(step -> step.onResponse(call, applied, executed));
-          return new TransactionResult(
-              applied,
-              requireNonNull(call.id()).batch().epoch(),
-              response.version(i),
-              result,
-              applied ? then : otherwise);
+          var outcome =
+              new TransactionResult(
+                  applied,
+                  requireNonNull(call.id()).batch().epoch(),
+                  response.version(i),
+                  result,
+                  applied ? then : otherwise);
+          if (plainReads != PlainReads.UNCHECKED) {
+            outcome
+                .selected()
+                .ifPresent(found -> plainReads.addKeys(List.of(ByteString.copyFrom(found.key()))));
+          }
+          return outcome;
         });
   }
 
@@ -154,6 +164,10 @@ final class WriteCalls {
         return null;
       }
       return TxConflict.of(parts.getWhen(response.transaction(call.position()).getFailed()));
+    } catch (AccessDeniedException e) {
+      throw kind == Kind.TRANSACTION && Refusals.FORBIDDEN.equals(call.failure())
+          ? KvException.of("transaction", Refusals.forbidden(parts), null)
+          : e;
     } catch (WrongClusterException e) {
       if (PendingWrite.OTHER_EPOCH.equals(call.failure())) {
         return TxConflict.ofCluster();

@@ -5,6 +5,7 @@ import static io.ratiskv.client.Harness.result;
 import static io.ratiskv.client.Messages.applied;
 import static io.ratiskv.client.Messages.refused;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.BatchResult;
@@ -130,5 +131,28 @@ class DenialTest {
     ClientMessage read = stream.take();
     stream.reply(refused(read, Code.DENIED));
     assertDenied(get);
+  }
+
+  @Test
+  void aDeniedTransactionNamesTheKeyEvenAmongManyOthers() {
+    try (FakeCluster cluster = new FakeCluster(1);
+        KvClient kv = KvClient.builder().endpoints(cluster.endpoints()).build()) {
+      cluster.state().forbid("admin/");
+      assertThatThrownBy(() -> kv.transact(tx -> tx.getAll("a", "admin/1")))
+          .isInstanceOf(AccessDeniedException.class)
+          .hasMessageContaining("reading \"admin/1\"");
+      assertThatThrownBy(
+              () ->
+                  kv.transact(
+                      tx -> {
+                        for (int i = 0; i < 50; i++) {
+                          tx.put("orders/" + i, "");
+                        }
+                        tx.put("admin/2", "");
+                        return null;
+                      }))
+          .isInstanceOf(AccessDeniedException.class)
+          .hasMessageContainingAll("\"admin/2\"", "and 41 more");
+    }
   }
 }

@@ -19,6 +19,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
@@ -338,5 +339,24 @@ class ScanFaultsTest {
     server.reply(page("c"));
     server.reply(LAST);
     assertThat(result(read)).isEqualTo(3);
+  }
+
+  @Test
+  void aPageOrCountOfAMapStartsAgainIfItsConnectionDrops() {
+    KvMap<String, String> map = KvMap.of(client, "m/", Codec.strings(), Codec.strings());
+    List<Supplier<Number>> calls =
+        List.of(
+            () -> map.page(null, 9).size(),
+            () -> map.select().list().size(),
+            () -> map.select().limit(9).count());
+    for (Supplier<Number> call : calls) {
+      var size = CompletableFuture.supplyAsync(call);
+      ServerEnd<ScanRequest, ScanReply> lost = acceptLargeScan();
+      lost.reply(page("m/a"));
+      lost.disconnect();
+      transport.acceptScan().reply(page("m/b", "m/c").toBuilder().setDone(true).build());
+
+      assertThat(result(size).intValue()).isEqualTo(2);
+    }
   }
 }

@@ -1,6 +1,7 @@
 package io.ratiskv.tpcc;
 
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvClientBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +20,11 @@ import picocli.CommandLine.Option;
 /** Loads the data, runs the terminals and the consistency checks, and prints the results. */
 @Command(name = "tpcc", showDefaultValues = true, description = "Replaces all keys under tpcc/.")
 public final class Tpcc implements Callable<Integer> {
+  /** False if the client of a release before 0.9.0 is measured. */
+  private static final boolean HAS_STRICT_MODE =
+      Stream.of(KvClientBuilder.class.getMethods())
+          .anyMatch(method -> method.getName().equals("strictTransactions"));
+
   @Option(names = "--endpoints", required = true)
   String endpoints = "";
 
@@ -49,24 +55,27 @@ public final class Tpcc implements Callable<Integer> {
     System.exit(new CommandLine(new Tpcc()).execute(arguments));
   }
 
+  private KvClient connect() {
+    KvClientBuilder builder = KvClient.builder().endpoints(endpoints.split(",", -1));
+    return (HAS_STRICT_MODE ? builder.strictTransactions(true) : builder).build();
+  }
+
   @Override
   public Integer call() throws InterruptedException, ExecutionException {
-    List<KvClient> connections =
-        Stream.generate(() -> KvClient.builder().endpoints(endpoints.split(",", -1)).build())
-            .limit(clients)
-            .toList();
+    List<KvClient> connections = Stream.generate(this::connect).limit(clients).toList();
     ExecutorService threads = Executors.newCachedThreadPool();
     try {
       KvClient patient = connections.get(0).withTimeout(Duration.ofMinutes(2));
       Schema db = new Schema(patient, api);
       new Population(patient, db).load(warehouses);
       System.out.printf(
-          "%s: %d terminals, %d clients, %d warehouses%s%n",
+          "%s: %d terminals, %d clients, %d warehouses%s%s%n",
           api.getClass().getSimpleName(),
           terminals,
           clients,
           warehouses,
-          batched ? ", batched" : "");
+          batched ? ", batched" : "",
+          HAS_STRICT_MODE ? ", strict" : "");
 
       Results results = new Results();
       Transactions work = new Transactions(db, api, batched);

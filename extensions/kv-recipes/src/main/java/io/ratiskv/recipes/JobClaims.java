@@ -63,9 +63,14 @@ final class JobClaims {
 
     void remove(Tx with) {
       with.fence(key + JobKeys.CLAIM, token);
-      with.delete(key + JobKeys.CLAIM);
-      with.delete(key + JobKeys.TRIES);
-      with.delete(key);
+      // The fence protects these writes of the transaction, even if a plain call such as size() has
+      // read their keys.
+      with.outside(
+          () -> {
+            with.delete(key + JobKeys.CLAIM);
+            with.delete(key + JobKeys.TRIES);
+            with.delete(key);
+          });
     }
   }
 

@@ -87,4 +87,25 @@ class JobsInTransactionsTest {
       assertThat(copies).isOne();
     }
   }
+
+  @Slow
+  @Test
+  void aStrictFunctionMayCountFinishAndAddJobsUnderALock(@TempDir Path directory) throws Exception {
+    try (OneServer server = new OneServer(directory, config -> config);
+        KvClient kv = server.client().strictTransactions(true).build();
+        KvLock.Held lock = new KvLock(kv, "lock", TTL).acquire()) {
+      KvWorkQueue queue = new KvWorkQueue(kv, "mail", TTL);
+      queue.add("first");
+      try (KvWorkQueue.Job job = queue.take()) {
+        kv.transact(
+            tx -> {
+              tx.fence(lock.key(), lock.token());
+              queue.add(tx, "after " + queue.size());
+              job.finish(tx);
+              return queue.size();
+            });
+      }
+      assertThat(queue.size()).isOne();
+    }
+  }
 }

@@ -46,6 +46,9 @@ public class KvAutoConfiguration {
                 builder.name(name);
               }
             });
+    Binder.get(environment)
+        .bind("ratiskv.strict-transactions", Boolean.class)
+        .ifBound(builder::strictTransactions);
     metrics.ifUnique(registry -> builder.callListener(new MicrometerCallListener(registry)));
     return builder.callTracer(tracing.tracer());
   }

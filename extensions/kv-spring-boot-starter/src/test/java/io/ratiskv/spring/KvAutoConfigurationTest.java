@@ -64,6 +64,20 @@ class KvAutoConfigurationTest {
   }
 
   @Test
+  void transactionsAreStrictOnlyIfASettingSaysSo() {
+    runner.run(
+        context ->
+            assertThat(context.getBean(KvClientBuilder.class))
+                .hasFieldOrPropertyWithValue("strictTransactions", false));
+    runner
+        .withPropertyValues("ratiskv.strict-transactions=true")
+        .run(
+            context ->
+                assertThat(context.getBean(KvClientBuilder.class))
+                    .hasFieldOrPropertyWithValue("strictTransactions", true));
+  }
+
+  @Test
   void anApplicationCanDefineItsOwnClient() {
     try (KvClient own = KvClient.builder().endpoints("kv1:7001").build()) {
       runner

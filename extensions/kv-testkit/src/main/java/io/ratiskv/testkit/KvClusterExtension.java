@@ -16,10 +16,13 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * {@code BeforeAll} method or the constructor has one, all tests of the class share the cluster.
  *
  * <p>The JUnit configuration parameter {@code ratiskv.testkit.engine} selects the {@linkplain
- * TestCluster#start(String) storage engine}.
+ * TestCluster#start(String) storage engine}. If {@code ratiskv.testkit.strict-transactions} is
+ * {@code true}, the cluster's clients have {@linkplain
+ * io.ratiskv.client.KvClientBuilder#strictTransactions strict transactions}.
  */
 public final class KvClusterExtension implements ParameterResolver {
   private static final Namespace NAMESPACE = Namespace.create(KvClusterExtension.class);
+  private static final String STRICT = "ratiskv.testkit.strict-transactions";
 
   @Override
   public boolean supportsParameter(ParameterContext parameter, ExtensionContext context) {
@@ -32,10 +35,20 @@ public final class KvClusterExtension implements ParameterResolver {
     // JUnit closes a store's values, newest first. A lookup also finds the values of parent stores.
     Store store = context.getStore(NAMESPACE);
     String engine = context.getConfigurationParameter("ratiskv.testkit.engine").orElse("memory");
+    boolean isStrict = isStrict(context);
     TestCluster cluster = resource(store, TestCluster.class, () -> TestCluster.start(engine));
+    cluster.strictTransactions(isStrict);
     return parameter.getParameter().getType() == TestCluster.class
         ? cluster
         : resource(store, KvClient.class, () -> cluster.client().build());
+  }
+
+  private static boolean isStrict(ExtensionContext context) {
+    String value = context.getConfigurationParameter(STRICT).orElse("false").strip();
+    if (!value.equalsIgnoreCase("true") && !value.equalsIgnoreCase("false")) {
+      throw new IllegalArgumentException(STRICT + " must be true or false, got '" + value + "'");
+    }
+    return Boolean.parseBoolean(value);
   }
 
   private static <T extends AutoCloseable> T resource(

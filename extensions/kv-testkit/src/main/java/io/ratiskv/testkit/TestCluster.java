@@ -57,6 +57,8 @@ public final class TestCluster implements AutoCloseable {
   /** The servers that are partitioned from the others. */
   private volatile Set<String> partitioned;
 
+  private boolean strictTransactions;
+
   private TestCluster(Path directory, StorageConfig storage, List<String> partitioned) {
     this.storage = storage;
     this.directory = directory;
@@ -141,7 +143,15 @@ public final class TestCluster implements AutoCloseable {
 
   /** Returns a builder for a client of this cluster. The caller must close the client. */
   public KvClientBuilder client() {
-    return KvClient.builder().endpoints(endpoints()).cluster(NAME);
+    return KvClient.builder()
+        .endpoints(endpoints())
+        .cluster(NAME)
+        .strictTransactions(strictTransactions);
+  }
+
+  /** Sets the default of the builders that {@link #client} returns. */
+  void strictTransactions(boolean isStrict) {
+    strictTransactions = isStrict;
   }
 
   /** Returns the id of the leader of a connected majority. Waits until there is one. */

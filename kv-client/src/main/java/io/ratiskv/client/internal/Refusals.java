@@ -4,6 +4,14 @@ import io.ratiskv.client.internal.Failure.Kind;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.OperationRefusal;
 import io.ratiskv.protocol.v1.Refusal;
+import io.ratiskv.protocol.v1.Transaction;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
  * Converts the servers' refusals to failures. Failures are logged, so they contain the length of a
@@ -13,7 +21,46 @@ public final class Refusals {
   public static final Failure FORBIDDEN =
       new Failure(Kind.DENIED, "the access rules do not permit this operation on this key");
 
+  private static final int MAX_NAMED_KEYS = 10;
+
   private Refusals() {}
+
+  /** Returns the failure of a read whose key the access rules deny. */
+  public static Failure forbiddenRead(ByteString key) {
+    return new Failure(Kind.DENIED, "the access rules do not permit reading " + quote(key));
+  }
+
+  /**
+   * Returns the failure of a denied transaction. The servers do not report the key, so this names
+   * the candidates. Rules apply to prefixes, so keys from different directories come first.
+   */
+  public static Failure forbidden(Transaction parts) {
+    Set<String> keys = new LinkedHashSet<>();
+    parts.getThenList().forEach(part -> keys.add(quote(part.getKey())));
+    parts.getOtherwiseList().forEach(part -> keys.add(quote(part.getKey())));
+    parts.getWhenList().forEach(part -> keys.add(quote(part.getKey())));
+    keys.remove(quote(ByteString.EMPTY));
+    if (keys.isEmpty()) {
+      return FORBIDDEN;
+    }
+    Map<String, String> byDirectory = new LinkedHashMap<>();
+    keys.forEach(key -> byDirectory.putIfAbsent(key.substring(0, key.lastIndexOf('/') + 1), key));
+    List<String> named =
+        Stream.concat(byDirectory.values().stream(), keys.stream())
+            .distinct()
+            .limit(MAX_NAMED_KEYS)
+            .toList();
+    return new Failure(
+        Kind.DENIED,
+        "the access rules do not permit this operation on "
+            + (keys.size() == 1 ? "" : "at least one of ")
+            + String.join(", ", named)
+            + (keys.size() > named.size() ? " and " + (keys.size() - named.size()) + " more" : ""));
+  }
+
+  private static String quote(ByteString key) {
+    return '"' + key.toStringUtf8() + '"';
+  }
 
   /** Returns whether a request that was rejected with this code is retryable. */
   public static boolean isRetryable(Code code) {

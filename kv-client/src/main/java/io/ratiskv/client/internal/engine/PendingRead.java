@@ -3,6 +3,7 @@ package io.ratiskv.client.internal.engine;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.internal.Failure;
+import io.ratiskv.client.internal.Refusals;
 import io.ratiskv.protocol.v1.ReadResult;
 import io.ratiskv.protocol.v1.ScanRequest;
 import java.util.Collections;
@@ -21,6 +22,7 @@ public final class PendingRead extends PendingCall<List<ReadResult>> {
 
   private List<Long> knownVersions = List.of();
   private boolean skipsQuorumCheck;
+  private boolean isInTransaction;
 
   /** Set before the call is settled with results. */
   private long storeVersion;
@@ -57,6 +59,7 @@ public final class PendingRead extends PendingCall<List<ReadResult>> {
    *     check {@link #epoch} and {@link #storeVersion}
    */
   public void inTransaction(List<Long> versions, boolean skipsCheck) {
+    isInTransaction = true;
     knownVersions = versions;
     skipsQuorumCheck = skipsCheck;
   }
@@ -85,6 +88,16 @@ public final class PendingRead extends PendingCall<List<ReadResult>> {
 
   List<ByteString> keys() {
     return keys;
+  }
+
+  /**
+   * Returns the failure for a denied key. That of a single plain get omits the key, which its
+   * caller knows, and which may be a secret such as the ID of a web session.
+   */
+  Failure denial(int position) {
+    return isInTransaction || keys.size() > 1
+        ? Refusals.forbiddenRead(keys.get(position))
+        : Refusals.FORBIDDEN;
   }
 
   /**

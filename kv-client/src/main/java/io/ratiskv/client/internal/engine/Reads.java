@@ -239,17 +239,19 @@ final class Reads {
   private boolean settle(
       PendingRead read, List<@Nullable ReadResult> results, int begin, long storeVersion) {
     List<ReadResult> own = new ArrayList<>(read.weight());
-    boolean isDenied = false;
+    Failure denial = null;
     for (int i = begin; i < begin + read.weight(); i++) {
       ReadResult result = results.get(i);
       if (result == null) {
         return false;
       }
-      isDenied |= result.getDenied();
+      if (denial == null && result.getDenied()) {
+        denial = read.denial(i - begin);
+      }
       own.add(result);
     }
     read.setStoreVersion(storeVersion);
-    completions.settle(read, own, isDenied ? Refusals.FORBIDDEN : null);
+    completions.settle(read, own, denial);
     return true;
   }
 

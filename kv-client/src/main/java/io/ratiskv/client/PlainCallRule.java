@@ -1,0 +1,155 @@
+package io.ratiskv.client;
+
+import io.ratiskv.internal.ClientLog;
+import io.ratiskv.protocol.v1.Operation;
+import io.ratiskv.protocol.v1.Transaction;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks one attempt against the rule for plain calls, which {@link Tx} states. Used only by the
+ * function's thread.
+ */
+final class PlainCallRule {
+  private static final ClientLog LOG = ClientLog.of(Tx.class);
+
+  /** The flag lives in the function's class, so it keeps no class loader alive. */
+  private static final ClassValue<AtomicBoolean> HAS_WARNED =
+      new ClassValue<>() {
+        @Override
+        protected AtomicBoolean computeValue(Class<?> function) {
+          return new AtomicBoolean();
+        }
+      };
+
+  private final ReadSet reads;
+  private final Class<?> function;
+  private final boolean isStrict;
+
+  /** The keys that the transaction has overwritten or deleted, except in {@link #outside}. */
+  private final Set<ByteString> overwritten = new HashSet<>();
+
+  /** Null until the first plain read. */
+  private @Nullable PlainReads plainReads;
+
+  private boolean isOutside;
+
+  PlainCallRule(ReadSet reads, Class<?> function, boolean isStrict) {
+    this.reads = reads;
+    this.function = function;
+    this.isStrict = isStrict;
+  }
+
+  /** Runs calls without checking or recording them. */
+  <R extends @Nullable Object> R outside(Supplier<? extends R> calls) {
+    boolean wasOutside = isOutside;
+    isOutside = true;
+    try {
+      return calls.get();
+    } finally {
+      isOutside = wasOutside;
+    }
+  }
+
+  /** Returns where to record the keys of a plain read that starts now. */
+  PlainReads plainReads() {
+    if (isOutside) {
+      return PlainReads.UNCHECKED;
+    }
+    if (plainReads == null) {
+      plainReads = new PlainReads();
+    }
+    return plainReads;
+  }
+
+  /** Checks a plain write before it is sent, regardless of its conditions. */
+  void checkPlainWrite(Tx tx, Operation operation) {
+    if (isOutside) {
+      return;
+    }
+    ByteString key = operation.getKey();
+    switch (operation.getKind()) {
+      case TRANSACTION -> {
+        Transaction parts = operation.getTransaction();
+        parts.getThenList().forEach(part -> checkPlainWrite(tx, part));
+        parts.getOtherwiseList().forEach(part -> checkPlainWrite(tx, part));
+      }
+      case PUT, PUT_KEEPING_EXPIRY, APPEND, INCREMENT, DELETE -> {
+        // After a selector, only the key's prefix is known.
+        if (operation.getSuffix().isEmpty() ? isRead(key) : reads.scanOf(key) != null) {
+          reportPlainWrite(tx, key);
+        }
+      }
+      case DELETE_RANGE ->
+          reads
+              .existingIn(new KeyRange(key, operation.getEnd()))
+              .findFirst()
+              .ifPresent(found -> reportPlainWrite(tx, found));
+      case GET -> plainReads().addKeys(List.of(key));
+      // The other operations change nothing that a transaction can read, or name no key.
+      default -> {}
+    }
+  }
+
+  /** Checks a write of the transaction before it is buffered. */
+  void checkOwnWrite(Tx tx, Operation operation) {
+    boolean overwrites =
+        switch (operation.getKind()) {
+          case PUT, PUT_KEEPING_EXPIRY, DELETE -> true;
+          default -> false;
+        };
+    if (overwrites && !isOutside) {
+      overwritten.add(operation.getKey());
+      checkOverwrite(tx, operation.getKey());
+    }
+  }
+
+  /** Checks the plain reads that came after a buffered write, once the function has returned. */
+  void checkCommit(Tx tx) {
+    overwritten.forEach(key -> checkOverwrite(tx, key));
+  }
+
+  private void checkOverwrite(Tx tx, ByteString key) {
+    if (plainReads != null && plainReads.contains(key) && !isRead(key)) {
+      report(
+          tx,
+          "the transaction overwrites or deletes "
+              + TxConflict.describe(key)
+              + ", which only a plain call has read, so a concurrent update can be lost");
+    }
+  }
+
+  private boolean isRead(ByteString key) {
+    return reads.keys().contains(key) || reads.scanOf(key) != null;
+  }
+
+  private void reportPlainWrite(Tx tx, ByteString key) {
+    report(
+        tx,
+        "a plain call writes "
+            + TxConflict.describe(key)
+            + ", which the transaction has read, so the function can conflict with itself");
+  }
+
+  private void report(Tx tx, String violation) {
+    String message =
+        "transact: "
+            + violation
+            + ". Use tx or tx.map(map) instead of the plain call, or wrap it in tx.outside(...) if"
+            + " it is intended";
+    if (isStrict) {
+      throw tx.fail(new IllegalStateException(message));
+    }
+    if (!HAS_WARNED.get(function).getAndSet(true)) {
+      LOG.warn(
+          "{}. This is logged once for each function",
+          message,
+          new IllegalStateException("a plain call in the function of transact"));
+    }
+  }
+}
