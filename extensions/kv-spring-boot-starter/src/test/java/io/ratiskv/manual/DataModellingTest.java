@@ -28,6 +28,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -140,6 +141,22 @@ class DataModellingTest {
     assertThat(published).containsExactly(key);
     assertThat(shop.outbox.size()).isZero();
     assertThat(shop.customers.get(42L).credit()).isEqualTo(970);
+  }
+
+  @Test
+  void aCustomerIsDeletedWithMoreOrdersThanATransactionCanHold() throws InterruptedException {
+    Order order = new Order("pears", 30);
+    shop.orders.putAll(
+        IntStream.range(0, 1_500).boxed().collect(Collectors.toMap(i -> key(42, i), i -> order)));
+    OrderKey other = key(420, 0);
+    shop.orders.set(other, order);
+
+    shop.deleteCustomer(42);
+    assertThat(shop.placeOrder(key(42, 0), "pears")).isFalse();
+    shop.cleanUpNext();
+
+    assertThat(shop.orders).containsOnlyKeys(other);
+    assertThat(shop.cleanups.size()).isZero();
   }
 
   @Test

@@ -30,11 +30,12 @@ final class Shop {
   final KvMap<String, Long> prices;
   final KvMap<String, Long> idsByEmail;
   final KvTypedQueue<OrderKey> outbox;
+  final KvTypedQueue<Long> cleanups;
   private final KvClient kv;
 
   Shop(KvClient kv) {
     this.kv = kv;
-    ObjectMapper json = new ObjectMapper();
+    ObjectMapper json = new ObjectMapper().findAndRegisterModules();
     customers =
         KvMap.of(
             kv,
@@ -49,6 +50,7 @@ final class Shop {
     outbox =
         new KvWorkQueue(kv, "shop/outbox", Duration.ofSeconds(10))
             .typed(Codec.ordered(OrderKey.class));
+    cleanups = new KvWorkQueue(kv, "shop/cleanups", Duration.ofSeconds(10)).typed(Codec.longs());
   }
 
   boolean setEmail(long id, String email) {
@@ -99,6 +101,26 @@ final class Shop {
   void publishNext(Consumer<OrderKey> broker) throws InterruptedException {
     try (KvTypedQueue.Job<OrderKey> job = outbox.take()) {
       broker.accept(job.value());
+      job.finish();
+    }
+  }
+
+  void deleteCustomer(long id) {
+    kv.transact(
+        tx -> {
+          Customer old = tx.map(customers).get(id);
+          if (old != null) {
+            tx.map(customers).delete(id);
+            tx.map(idsByEmail).delete(old.email());
+            cleanups.add(tx, id);
+          }
+          return null;
+        });
+  }
+
+  void cleanUpNext() throws InterruptedException {
+    try (KvTypedQueue.Job<Long> job = cleanups.take()) {
+      kv.deleteRange(orders.select(job.value()).range());
       job.finish();
     }
   }
