@@ -1,6 +1,7 @@
 package io.ratiskv.embedded;
 
 import io.ratiskv.protocol.v1.ServerStatus;
+import io.ratiskv.ratis.server.RatisTimers;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.statemachine.Fatal;
@@ -18,6 +19,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Runs a member's server on a dedicated thread and restarts it after a failure, as a service
  * manager does for a standalone server.
+ *
+ * <p>A full heap can end a thread. If that is the thread that writes the log, the member restarts.
+ * The client's network threads are replaced. Two faults go undetected: the end of a network thread
+ * of the server, and a lock of Ratis that stays taken, with which the member neither stops nor
+ * restarts.
  */
 final class Supervisor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
@@ -153,6 +159,7 @@ final class Supervisor implements AutoCloseable {
     FirstFailure failure = new FirstFailure();
     KvServer server;
     try {
+      RatisTimers.surviveErrors();
       server = starter.start(failure, description -> become(State.STOPPED, description));
     } catch (IOException | RuntimeException | Error e) {
       checkOpen();

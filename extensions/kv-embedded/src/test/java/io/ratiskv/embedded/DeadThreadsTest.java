@@ -7,6 +7,7 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.client.internal.net.NetworkThreads;
+import io.ratiskv.ratis.server.RatisTimers;
 import io.ratiskv.testing.Slow;
 import java.nio.channels.Pipe;
 import java.nio.channels.SelectableChannel;
@@ -16,10 +17,14 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.io.netty.channel.nio.NioEventLoop;
 import org.apache.ratis.thirdparty.io.netty.channel.nio.NioTask;
+import org.apache.ratis.util.TimeDuration;
+import org.apache.ratis.util.TimeoutExecutor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -72,6 +77,49 @@ class DeadThreadsTest {
       member.client().put("after", "v");
       assertThat(member.client().get("before").found()).isTrue();
     }
+  }
+
+  @Test
+  void aTimerOfRatisReportsAnErrorAndKeepsRunningTasks() throws Exception {
+    try (KvMember member = start()) {
+      assertThat(member.awaitRunning(TIMEOUT)).isTrue();
+      CompletableFuture<Thread> reported = new CompletableFuture<>();
+      onRatisTimer(
+          () -> {
+            Thread.currentThread()
+                .setUncaughtExceptionHandler(
+                    (thread, error) -> {
+                      reported.complete(thread);
+                      throw new OutOfMemoryError("still full");
+                    });
+            throw new OutOfMemoryError("simulated");
+          });
+      Thread struck = reported.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+
+      Set<Thread> working = ConcurrentHashMap.newKeySet();
+      await()
+          .atMost(TIMEOUT)
+          .until(
+              () -> {
+                for (int i = 0; i < TimeoutExecutor.MAXIMUM_POOL_SIZE; i++) {
+                  onRatisTimer(() -> working.add(Thread.currentThread()));
+                }
+                return working.contains(struck);
+              });
+    } finally {
+      // Closing the member does not stop the timers that this test's threads have started.
+      RatisTimers.end();
+    }
+  }
+
+  private static void onRatisTimer(Runnable task) {
+    TimeoutExecutor.getInstance()
+        .onTimeout(
+            TimeDuration.valueOf(20, TimeUnit.MILLISECONDS),
+            task::run,
+            (Error e) -> {
+              throw e;
+            });
   }
 
   private KvMember start() throws Exception {
