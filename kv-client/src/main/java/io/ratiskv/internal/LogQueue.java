@@ -8,13 +8,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes log lines in order on a thread of its own, because an appender may block. The thread
- * exists only while there are lines. Thread-safe.
+ * exists only while there are lines. So does the shutdown hook that waits for them, which would
+ * otherwise retain the application's class loader. Thread-safe.
  */
 final class LogQueue {
   static final int MAX_LINES = 1024;
 
   /** How long a line may take before {@link #flush} considers the appender blocked. */
   private static final long BLOCKED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** The longest delay of the JVM's exit. */
+  private static final long EXIT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private static final long POLL_NANOS = 200_000;
 
@@ -26,6 +30,7 @@ final class LogQueue {
   private long dropped;
   private boolean isWriting;
   private long lineStartNanos;
+  private @Nullable Thread exitHook;
 
   /**
    * Creates an empty queue.
@@ -55,7 +60,29 @@ final class LogQueue {
       }
       isWriting = true;
       lineStartNanos = System.nanoTime();
+      addExitHook();
     }
+  }
+
+  private void addExitHook() {
+    try {
+      Runnable wait = () -> flush(System.nanoTime() + EXIT_NANOS);
+      exitHook = new Thread(null, wait, "ratiskv-log-exit", 0, false);
+      Runtime.getRuntime().addShutdownHook(exitHook);
+    } catch (IllegalStateException | SecurityException | OutOfMemoryError e) {
+      // The JVM is already exiting, or accepts no hook. The caller must finish its step.
+    }
+  }
+
+  private void removeExitHook() {
+    try {
+      if (exitHook != null) {
+        Runtime.getRuntime().removeShutdownHook(exitHook);
+      }
+    } catch (IllegalStateException | SecurityException e) {
+      // The hook is already running, or was never added.
+    }
+    exitHook = null;
   }
 
   private void writeAll() {
@@ -77,6 +104,9 @@ final class LogQueue {
       return () -> reportDropped.accept(count);
     }
     isWriting = !lines.isEmpty();
+    if (!isWriting) {
+      removeExitHook();
+    }
     return lines.poll();
   }
 
