@@ -4,8 +4,11 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
@@ -152,12 +155,22 @@ public final class Pem {
     if (file.toString().contains("PRIVATE KEY-----")) {
       throw new IOException("expected a file name, but got the contents of a private key");
     }
-    if (!Files.isRegularFile(file)) {
+    try {
+      // Unlike Files.isRegularFile, this tells a missing file from an inaccessible directory.
+      BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
+      if (!found.isRegularFile()) {
+        throw new IOException("cannot read " + file + ": it is not a regular file");
+      }
+      if (found.size() > MAX_BYTES) {
+        throw new IOException(file + " is larger than " + MAX_BYTES + " bytes");
+      }
+      return new String(Files.readAllBytes(file), US_ASCII);
+    } catch (NoSuchFileException e) {
       throw new IOException("file not found: " + file);
+    } catch (AccessDeniedException e) {
+      throw new IOException(
+          "cannot read %s: permission denied for the user %s; check the owner and mode of the file and its directories"
+              .formatted(file, System.getProperty("user.name")));
     }
-    if (Files.size(file) > MAX_BYTES) {
-      throw new IOException(file + " is larger than " + MAX_BYTES + " bytes");
-    }
-    return new String(Files.readAllBytes(file), US_ASCII);
   }
 }

@@ -67,7 +67,8 @@ public final class Authentication implements ServerInterceptor {
           Status.PERMISSION_DENIED.withDescription(
               caller.get()
                   + " is not permitted to call "
-                  + call.getMethodDescriptor().getBareMethodName());
+                  + call.getMethodDescriptor().getBareMethodName()
+                  + "; use a certificate with the admin role");
     }
     if (refusal != null) {
       call.close(refusal, new Metadata());

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -28,6 +29,11 @@ public final class TextFile {
       bytes = Files.readAllBytes(file);
     } catch (NoSuchFileException e) {
       throw new IOException("file not found: " + file, e);
+    } catch (AccessDeniedException e) {
+      throw new IOException(
+          "cannot read %s: permission denied for the user %s"
+              .formatted(file, System.getProperty("user.name")),
+          e);
     } catch (IOException e) {
       throw new IOException("cannot read " + file + ": " + e.getMessage(), e);
     }

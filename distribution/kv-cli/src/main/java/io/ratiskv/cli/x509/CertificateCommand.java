@@ -6,6 +6,7 @@ import io.ratiskv.cli.console.Shell;
 import io.ratiskv.service.security.Principal;
 import io.ratiskv.service.security.Role;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -117,8 +118,9 @@ public final class CertificateCommand implements Callable<Integer> {
           directory.resolve(file + ".crt") + ": " + role + "/" + name + " for " + days + " days");
       return ExitCode.DONE.number();
     } catch (IOException e) {
+      String reason = e instanceof AccessDeniedException ? ": permission denied" : "";
       throw new CommandException(
-          ExitCode.NOT_APPLIED, "cannot issue the certificate: " + e.getMessage(), e);
+          ExitCode.NOT_APPLIED, "cannot issue the certificate: " + e.getMessage() + reason, e);
     }
   }
 }

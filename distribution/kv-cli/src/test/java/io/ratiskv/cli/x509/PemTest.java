@@ -3,8 +3,10 @@ package io.ratiskv.cli.x509;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ratiskv.protocol.Pem;
+import java.io.File;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -39,6 +41,30 @@ class PemTest {
     certificate = directory.resolve("joe.crt");
     key = directory.resolve("joe.key");
     own.write(certificate, key);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"joe.key", "joe.crt", ""})
+  void aFileOrDirectoryWithoutPermissionIsReportedAsSuch(String name) {
+    File locked = directory.resolve(name).toFile();
+    try {
+      assumeTrue(
+          locked.setReadable(false, false)
+              && locked.setExecutable(false, false)
+              && !locked.canRead(),
+          "this user can read every file");
+
+      assertThatThrownBy(() -> Pem.identity(certificate, key))
+          .hasMessageContainingAll("cannot read " + locked, "permission denied");
+    } finally {
+      boolean unused = locked.setReadable(true) && locked.setExecutable(true);
+    }
+  }
+
+  @Test
+  void aDirectoryIsNotReportedAsMissing() {
+    assertThatThrownBy(() -> Pem.certificates(directory))
+        .hasMessage("cannot read " + directory + ": it is not a regular file");
   }
 
   private Path file(String name, String content) throws IOException {
