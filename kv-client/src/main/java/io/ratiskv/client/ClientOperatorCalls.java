@@ -6,10 +6,10 @@ import io.ratiskv.client.internal.stream.ScanCall;
 import io.ratiskv.internal.AdminConnection;
 import io.ratiskv.internal.OperatorCalls;
 import io.ratiskv.protocol.v1.AdminGrpc.AdminBlockingStub;
+import io.ratiskv.protocol.v1.Entry;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
-import java.util.function.ObjIntConsumer;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import java.util.function.Consumer;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
@@ -25,17 +25,14 @@ final class ClientOperatorCalls extends OperatorCalls<KvClient, KvAdmin> {
   private ClientOperatorCalls() {}
 
   @Override
-  public void scanSizes(KvClient client, String prefix, ObjIntConsumer<ByteString> entries) {
+  public void scanSizes(KvClient client, String prefix, Consumer<Entry> entries) {
     Scan scan = Scan.of(prefix.isEmpty() ? KeyRange.all() : KeyRange.prefix(prefix));
     ScanRequest request = scan.request().toBuilder().setValueSizes(true).build();
     Calls calls = client.async().calls();
     ScanCall call = calls.engine().scan(request, calls.timeoutNanos());
     try {
       for (ScanReply reply = Calls.next(call); reply != null; reply = Calls.next(call)) {
-        // One of the two is 0.
-        reply
-            .getEntriesList()
-            .forEach(it -> entries.accept(it.getKey(), it.getValueSize() + it.getValue().size()));
+        reply.getEntriesList().forEach(entries);
       }
     } finally {
       call.close();

@@ -2,8 +2,8 @@ package io.ratiskv.internal;
 
 import static java.util.Objects.requireNonNull;
 
-import java.util.function.ObjIntConsumer;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import io.ratiskv.protocol.v1.Entry;
+import java.util.function.Consumer;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.jspecify.annotations.Nullable;
 
@@ -34,10 +34,10 @@ public abstract class OperatorCalls<C, A> {
   }
 
   /**
-   * Scans a prefix, and reports each key with the length of its value. Only servers before 0.8.0
-   * send the values.
+   * Scans a prefix, and reports each entry with the length of its value. Servers before 0.8.0 send
+   * the value instead.
    */
-  public abstract void scanSizes(C client, String prefix, ObjIntConsumer<ByteString> entries);
+  public abstract void scanSizes(C client, String prefix, Consumer<Entry> entries);
 
   /** Opens a connection whose calls the server at the endpoint serves itself. */
   public abstract AdminConnection connect(A admin, String endpoint);

@@ -181,7 +181,8 @@ class AccessIT {
       assertThat(client.status(leader).server()).isEqualTo(servers.leader().id());
       assertThatThrownBy(() -> client.snapshot(leader))
           .isInstanceOf(AccessDeniedException.class)
-          .hasMessageContaining("client/nosy is not permitted to call TakeSnapshot");
+          .hasMessageContaining("client/nosy is not permitted to call TakeSnapshot")
+          .hasMessageContaining("the admin role");
       assertThatThrownBy(() -> client.removeMember(leader, "n1"))
           .isInstanceOf(AccessDeniedException.class);
       assertThatThrownBy(() -> client.transferLeadership(leader, "n1"))
@@ -274,9 +275,9 @@ class AccessIT {
         Lease lease = kv.lease(Duration.ofMinutes(1))) {
       kv.put("orders/acme#lock", "secret", lease);
       List<Integer> sizes = new ArrayList<>();
-      calls.scanSizes(kv, "orders/acme#lock", (key, size) -> sizes.add(size));
+      calls.scanSizes(kv, "orders/acme#lock", entry -> sizes.add(entry.getValueSize()));
       assertThat(sizes).containsExactly(6);
-      assertDenied(() -> calls.scanSizes(kv, "orders/", (key, size) -> {}));
+      assertDenied(() -> calls.scanSizes(kv, "orders/", entry -> {}));
 
       // The followers relay the call, once they know the leader.
       var unused = servers.leadership();

@@ -94,7 +94,7 @@ final class ConnectHandler implements StreamObserver<ClientMessage> {
       case HELLO -> handleHello(message.getHello());
       case OPEN -> write(Command.newBuilder().setOpen(withoutUnknownFields(message.getOpen())));
       case BATCH -> {
-        stream.uses(message.getBatch().getSession());
+        uses(message.getBatch().getSession());
         expectedWatches.announce(message.getStartingWatchesList(), access);
         write(Command.newBuilder().setBatch(withoutUnknownFields(message.getBatch())));
       }
@@ -115,6 +115,11 @@ final class ConnectHandler implements StreamObserver<ClientMessage> {
     return message.getUnknownFields().asMap().isEmpty()
         ? message
         : (M) message.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build();
+  }
+
+  private void uses(long session) {
+    stream.uses(session);
+    access.client().uses(session);
   }
 
   private void handleHello(Hello hello) {
@@ -212,7 +217,7 @@ final class ConnectHandler implements StreamObserver<ClientMessage> {
       return;
     }
     if (read.getSession() != 0) {
-      stream.uses(read.getSession());
+      uses(read.getSession());
     }
     Refusal.Builder refusal = admit(read);
     if (refusal == null) {

@@ -2,6 +2,7 @@ package io.ratiskv.service.client;
 
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
+import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.client.RequestMetrics.Kind;
@@ -268,6 +269,17 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
         LOG.error("Closing one of the {} after an internal error", calls.name, e);
         fail(Status.INTERNAL.withDescription(INTERNAL_ERROR));
       }
+    }
+
+    /** Calls {@link ScanPages#tryNext}, and samples the keys of a count, which no reply shows. */
+    final @Nullable ScanReply tryNext(ScanPages pages) {
+      long before = pages.count();
+      ScanReply reply = pages.tryNext();
+      LoadSample sample = range.getCountOnly() ? sender.sample() : null;
+      if (sample != null) {
+        sample.counted(sender, range, pages.count() - before);
+      }
+      return reply;
     }
 
     final void send(M reply) {

@@ -131,6 +131,11 @@ final class ScanPages implements AutoCloseable {
     return walk.isRevoked();
   }
 
+  /** Returns the number of keys that were visited so far. */
+  long count() {
+    return count;
+  }
+
   boolean isOnDisk() {
     return state.isOnDisk();
   }

@@ -146,7 +146,7 @@ public final class Scans extends RangeCalls<Scans.Scan> {
         return;
       }
       long begin = System.nanoTime();
-      ScanReply page = pages.tryNext();
+      ScanReply page = tryNext(pages);
       if (page == null) {
         isThrottled = true;
         later(this::resume);

@@ -90,7 +90,7 @@ final class ViewRead extends RangeCalls.Call<ScanReply> {
     if (pages == null) {
       pages = frozen.scan(range);
     }
-    ScanReply page = pages.tryNext();
+    ScanReply page = tryNext(pages);
     if (page == null) {
       later(this::takeTurn);
     } else if (page.getDone()) {

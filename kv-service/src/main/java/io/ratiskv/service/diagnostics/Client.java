@@ -54,6 +54,9 @@ public final class Client {
   /** The address of the newest stream, or else of the first call. */
   private volatile String address;
 
+  /** The session that the client last named in a request; 0 if it has named none. */
+  private volatile long session;
+
   Client(@Nullable Clients clients, Id id, String address) {
     this.clients = clients;
     this.id = id;
@@ -75,6 +78,22 @@ public final class Client {
 
   synchronized int open(Call call) {
     return open.getOrDefault(call, 0);
+  }
+
+  /** Records the session of a request. */
+  public void uses(long used) {
+    // It rarely changes, and a volatile read is cheaper than a write.
+    if (session != used) {
+      session = used;
+    }
+  }
+
+  long session() {
+    return session;
+  }
+
+  boolean isConnected() {
+    return clients != null && clients.isConnected(this);
   }
 
   /** Returns the sample that requests must be reported to; null while none is being taken. */

@@ -3,7 +3,9 @@ package io.ratiskv.service.diagnostics;
 import io.ratiskv.protocol.v1.ClientList;
 import io.ratiskv.service.grpc.CallOrigin;
 import io.ratiskv.statemachine.core.KvState;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -14,7 +16,11 @@ import org.jspecify.annotations.Nullable;
 public final class Clients {
   private static final Comparator<ClientList.Row> MOST_OPEN_FIRST =
       Comparator.<ClientList.Row>comparingLong(
-              row -> (long) row.getLeases() + row.getWatches() + row.getReads())
+              row ->
+                  (long) row.getGroup().getClients()
+                      + row.getLeases()
+                      + row.getWatches()
+                      + row.getReads())
           .thenComparingLong(ClientList.Row::getAgeMillis)
           .reversed();
 
@@ -53,18 +59,23 @@ public final class Clients {
     return connected.containsKey(client.id);
   }
 
-  ClientList list(int limit) {
+  ClientList list(int limit, boolean grouped) {
     Map<Client.Id, Integer> leases = holders.countByClient();
     long now = System.nanoTime();
     TopRows<ClientList.Row> rows = new TopRows<>(limit, MOST_OPEN_FIRST);
-    for (Client client : connected.values()) {
+    List<Client> oldestFirst = new ArrayList<>(connected.values());
+    oldestFirst.sort(Comparator.comparingLong(client -> client.sinceNanos - now));
+    for (EqualClients equal : EqualClients.rows(oldestFirst, grouped)) {
+      List<Client> members = equal.members();
+      long ageNanos = Math.max(0, now - members.get(0).sinceNanos);
       rows.add(
           ClientList.Row.newBuilder()
-              .setClient(client.info())
-              .setAgeMillis(TimeUnit.NANOSECONDS.toMillis(Math.max(0, now - client.sinceNanos)))
-              .setLeases(leases.getOrDefault(client.id, 0))
-              .setWatches(client.open(Client.Call.WATCH))
-              .setReads(client.open(Client.Call.READ))
+              .setClient(equal.info())
+              .setGroup(equal.summary())
+              .setAgeMillis(TimeUnit.NANOSECONDS.toMillis(ageNanos))
+              .setLeases(members.stream().mapToInt(it -> leases.getOrDefault(it.id, 0)).sum())
+              .setWatches(members.stream().mapToInt(it -> it.open(Client.Call.WATCH)).sum())
+              .setReads(members.stream().mapToInt(it -> it.open(Client.Call.READ)).sum())
               .build());
     }
     return ClientList.newBuilder().addAllRows(rows.list()).setTotal(rows.total()).build();

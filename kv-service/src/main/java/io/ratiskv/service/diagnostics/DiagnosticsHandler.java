@@ -57,7 +57,7 @@ public final class DiagnosticsHandler extends DiagnosticsGrpc.DiagnosticsImplBas
 
   @Override
   public void listClients(ListClientsRequest request, StreamObserver<ClientList> out) {
-    start(out, 0, () -> () -> clients.list(request.getLimit()));
+    start(out, 0, () -> () -> clients.list(request.getLimit(), request.getGrouped()));
   }
 
   @Override
@@ -92,7 +92,7 @@ public final class DiagnosticsHandler extends DiagnosticsGrpc.DiagnosticsImplBas
     public @Nullable LoadReport step() {
       boolean isOver =
           TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos) >= request.getMillis();
-      return isOver ? sample.end(request.getLimit()) : null;
+      return isOver ? sample.end(request.getLimit(), request.getGrouped()) : null;
     }
 
     @Override

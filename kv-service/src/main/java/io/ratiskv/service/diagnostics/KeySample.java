@@ -71,7 +71,7 @@ final class KeySample {
 
   /** Returns whether a tally of this sample is too small to be scaled. */
   boolean isNoise(Tally tally) {
-    return isEstimate() && tally.events() < MIN_SAMPLED_EVENTS;
+    return isEstimate() && tally.events() < MIN_SAMPLED_EVENTS && tally.countedKeys() == 0;
   }
 
   Map<ByteString, Tally> byKey() {
@@ -81,11 +81,12 @@ final class KeySample {
   }
 
   /** Counts the prefixes of every depth, except those whose events all have a longer one. */
-  Map<ByteString, Tally> byPrefix() {
+  Map<ByteString, Tally> byPrefix(CountedPrefixes counted) {
     Map<ByteString, Tally> prefixes = new HashMap<>();
     for (Sampled each : sample) {
       prefixesOf(each.key()).forEach(prefix -> count(prefixes, prefix, each));
     }
+    counted.addTo(prefixes);
     Set<ByteString> redundant = new HashSet<>();
     prefixes.forEach(
         (prefix, tally) -> {
@@ -93,7 +94,8 @@ final class KeySample {
             Tally wider = prefixes.get(shorter);
             if (wider != null
                 && shorter.size() < prefix.size()
-                && wider.events() == tally.events()) {
+                && wider.events() == tally.events()
+                && wider.countedKeys() == tally.countedKeys()) {
               redundant.add(shorter);
             }
           }
@@ -102,7 +104,7 @@ final class KeySample {
     return prefixes;
   }
 
-  private static List<ByteString> prefixesOf(ByteString key) {
+  static List<ByteString> prefixesOf(ByteString key) {
     List<ByteString> prefixes = new ArrayList<>();
     int end = KeyPrefixes.endOfPart(key, 0);
     for (; end > 0 && prefixes.size() < MAX_DEPTH; end = KeyPrefixes.endOfPart(key, end)) {

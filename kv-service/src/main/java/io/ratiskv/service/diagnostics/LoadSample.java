@@ -15,7 +15,6 @@ import io.ratiskv.service.diagnostics.Tally.Event;
 import io.ratiskv.statemachine.core.Reply;
 import io.ratiskv.statemachine.core.decode.MalformedException;
 import io.ratiskv.statemachine.core.decode.OperationDecoder;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,17 +30,6 @@ public final class LoadSample {
   /** Further clients count only towards the total. */
   private static final int MAX_CLIENTS = 50_000;
 
-  private static final int RANKINGS = 3;
-
-  private static final Comparator<LoadReport.Row> BUSIEST_FIRST =
-      Comparator.comparing(
-              LoadReport.Row::getCounts,
-              Comparator.<LoadReport.Counts>comparingLong(
-                      all -> all.getReads() + all.getWrites() + all.getFailedConditions())
-                  .thenComparingLong(LoadReport.Counts::getBytes)
-                  .reversed())
-          .thenComparing(LoadReport.Row::getKey, ByteString.unsignedLexicographicalComparator());
-
   private record Counted(Client client, Tally tally) {}
 
   /** Guarded by this until the sample has ended, as are the fields below. */
@@ -49,6 +37,7 @@ public final class LoadSample {
 
   private final Tally all = new Tally();
   private final KeySample prefixes = new KeySample();
+  private final CountedPrefixes countedPrefixes = new CountedPrefixes();
 
   /** Lacks the keys of scans, because one long scan would displace all others. */
   private final KeySample keys = new KeySample();
@@ -79,6 +68,15 @@ public final class LoadSample {
     } else if (reply instanceof ScanReply scan && scan.getDone()) {
       // A count, or an empty range.
       add(tallyOf(client), Event.READ, request.getFrom(), 0);
+    }
+  }
+
+  /** Counts the keys that one step of a count has visited. */
+  public synchronized void counted(Client client, ScanRequest range, long visited) {
+    if (!hasEnded && visited > 0) {
+      all.addCounted(visited);
+      tallyOf(client).addCounted(visited);
+      countedPrefixes.add(range.getFrom(), range.getEnd(), visited);
     }
   }
 
@@ -153,6 +151,9 @@ public final class LoadSample {
       if (!hasEnded && clients.size() < MAX_CLIENTS) {
         clients.put(client.id, counted);
       }
+    } else if (!counted.client().equals(client) && client.session() != 0 && !hasEnded) {
+      // The client has reconnected, possibly with another session.
+      clients.put(client.id, new Counted(client, counted.tally()));
     }
     return counted.tally();
   }
@@ -181,41 +182,22 @@ public final class LoadSample {
   }
 
   /** Ends the sample. The report is built without the lock, so that no request waits for it. */
-  LoadReport end(int limit) {
+  LoadReport end(int limit, boolean grouped) {
     synchronized (this) {
       hasEnded = true;
     }
-    TopRows<LoadReport.Row> busiest = new TopRows<>(limit, RANKINGS, BUSIEST_FIRST);
-    for (Counted each : clients.values()) {
-      busiest.add(
-          LoadReport.Row.newBuilder()
-              .setClient(each.client().info())
-              .setCounts(each.tally().times(1))
-              .build());
-    }
+    Map<Client, Tally> byClient = new HashMap<>();
+    clients.values().forEach(each -> byClient.put(each.client(), each.tally()));
+    Map<ByteString, Tally> byKey = keys.byKey();
+    Tally allKeys = new Tally();
+    byKey.values().forEach(allKeys::add);
+    LoadRanking ranking = new LoadRanking(all.times(1), limit);
     return LoadReport.newBuilder()
         .setAll(all.times(1))
-        .setClients(
-            LoadReport.Ranking.newBuilder().addAllRows(busiest.list()).setTotal(busiest.total()))
-        .setPrefixes(rank(prefixes, prefixes.byPrefix(), limit))
-        .setKeys(rank(keys, keys.byKey(), limit))
-        .setEstimated(prefixes.isEstimate())
+        .setClients(ranking.ofClients(byClient, grouped))
+        .setPrefixes(ranking.ofKeys(prefixes, prefixes.byPrefix(countedPrefixes)))
+        .setKeys(new LoadRanking(allKeys.times(keys.scale()), limit).ofKeys(keys, byKey))
+        .setEstimated(prefixes.isEstimate() || countedPrefixes.isEstimate())
         .build();
-  }
-
-  private static LoadReport.Ranking.Builder rank(
-      KeySample from, Map<ByteString, Tally> tallies, int limit) {
-    TopRows<LoadReport.Row> rows = new TopRows<>(limit, RANKINGS, BUSIEST_FIRST);
-    tallies.forEach(
-        (key, tally) -> {
-          if (!from.isNoise(tally)) {
-            rows.add(
-                LoadReport.Row.newBuilder()
-                    .setKey(key)
-                    .setCounts(tally.times(from.scale()))
-                    .build());
-          }
-        });
-    return LoadReport.Ranking.newBuilder().addAllRows(rows.list()).setTotal(tallies.size());
   }
 }

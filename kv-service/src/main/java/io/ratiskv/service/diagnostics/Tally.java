@@ -14,6 +14,7 @@ final class Tally {
   private long writes;
   private long failedConditions;
   private long bytes;
+  private long countedKeys;
 
   void add(Event event, long size) {
     switch (event) {
@@ -22,6 +23,23 @@ final class Tally {
       case FAILED_CONDITION -> failedConditions++;
     }
     bytes += size;
+  }
+
+  void add(Tally other) {
+    reads += other.reads;
+    writes += other.writes;
+    failedConditions += other.failedConditions;
+    bytes += other.bytes;
+    countedKeys += other.countedKeys;
+  }
+
+  /** Adds the keys that a count has visited. They are not sampled, so they are never scaled. */
+  void addCounted(long keys) {
+    countedKeys += keys;
+  }
+
+  long countedKeys() {
+    return countedKeys;
   }
 
   long events() {
@@ -35,6 +53,7 @@ final class Tally {
         .setWrites(Math.round(writes * scale))
         .setBytes(Math.round(bytes * scale))
         .setFailedConditions(Math.round(failedConditions * scale))
+        .setCountedKeys(countedKeys)
         .build();
   }
 }

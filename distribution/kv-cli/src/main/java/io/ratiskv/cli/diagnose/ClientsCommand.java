@@ -12,9 +12,11 @@ import picocli.CommandLine.Command;
     name = "clients",
     header = "Lists the clients that are connected to the leader.",
     description = {
-      "Prints those with the most leases, watches and open reads first. The age is that of the"
-          + " connection to this leader. A client that a follower relays has its own address. A"
-          + " library before 0.8.0 has no name, and a row for each of its connections.",
+      "Prints the rows with the most clients, leases, watches and open reads first. The age is that"
+          + " of the oldest connection to this leader. A client that a follower relays has its own"
+          + " address. A library before 0.8.0 has no name, and each of its connections is a client.",
+      "",
+      LeaderReport.GROUPS,
       "",
       "The command does not see clients that make only stale reads at followers. "
           + LeaderReport.NEEDS
@@ -27,7 +29,8 @@ public final class ClientsCommand extends LeaderReport<ClientList> {
 
   @Override
   ClientList fetch() {
-    var request = ListClientsRequest.newBuilder().setLimit(list.limit()).build();
+    var request =
+        ListClientsRequest.newBuilder().setLimit(list.limit()).setGrouped(!list.json).build();
     return ask(DiagnosticsGrpc.getListClientsMethod(), request, Duration.ZERO);
   }
 
@@ -35,7 +38,7 @@ public final class ClientsCommand extends LeaderReport<ClientList> {
   void print(ClientList clients) {
     Listing table =
         new Listing(
-            "llllrrrr",
+            "llllrrrrrl",
             "NAME",
             "ADDRESS",
             "PRINCIPAL",
@@ -43,7 +46,9 @@ public final class ClientsCommand extends LeaderReport<ClientList> {
             "AGE",
             "LEASES",
             "WATCHES",
-            "READS");
+            "READS",
+            "CLIENTS",
+            "SESSIONS");
     for (ClientList.Row row : clients.getRowsList()) {
       table.add(
           Formats.text(row.getClient().getName()),
@@ -53,7 +58,9 @@ public final class ClientsCommand extends LeaderReport<ClientList> {
           Formats.duration(row.getAgeMillis()),
           Formats.number(row.getLeases()),
           Formats.number(row.getWatches()),
-          Formats.number(row.getReads()));
+          Formats.number(row.getReads()),
+          Formats.number(row.hasGroup() ? row.getGroup().getClients() : 1),
+          Formats.text(Formats.sessions(row.getGroup())));
     }
     table.print(shell, clients.getTotal());
   }
@@ -66,7 +73,7 @@ public final class ClientsCommand extends LeaderReport<ClientList> {
 
   private static Json jsonOfRow(ClientList.Row row) {
     return new Json()
-        .put("client", jsonOf(row.getClient()))
+        .put("client", jsonOf(row.getClient(), row.getGroup()))
         .put("ageMillis", row.getAgeMillis())
         .put("leases", row.getLeases())
         .put("watches", row.getWatches())

@@ -24,8 +24,11 @@ import picocli.CommandLine.Parameters;
       "Counts the keys and bytes of each sub-prefix in one consistent state, and prints the largest"
           + " first. A sub-prefix ends with '/', '#' or ':'. A key without one has its own row.",
       "",
-      "The size is that of the keys and values; max-data also counts about 100 bytes per key. The"
-          + " command needs permission to read the prefix. It transfers the keys, and from servers"
+      "The size is what max-data counts: the key, the value and 100 bytes, and for a TTL or a lease"
+          + " the key again and 110 bytes. JSON has it as dataBytes, and the keys and values alone as"
+          + " bytes.",
+      "",
+      "The command needs permission to read the prefix. It transfers the keys, and from servers"
           + " before 0.8.0 also the values. Like any scan, it yields to writes on a busy server."
     },
     footer = {"", "Examples:", "  kv du", "  kv du orders/ --depth 2"})
@@ -77,15 +80,15 @@ public final class DuCommand extends DataCommand {
 
   private void printTable(PrefixSizes sizes, List<Row> rows) {
     Listing table = new Listing("rrl", "SIZE", "KEYS", "PREFIX");
-    rows.forEach(row -> add(table, row.bytes(), row.keys(), Formats.key(row.prefix())));
+    rows.forEach(row -> add(table, row.dataBytes(), row.keys(), Formats.key(row.prefix())));
     if (sizes.rows() > rows.size()) {
       add(
           table,
-          sizes.bytes() - rows.stream().mapToLong(Row::bytes).sum(),
+          sizes.dataBytes() - rows.stream().mapToLong(Row::dataBytes).sum(),
           sizes.keys() - rows.stream().mapToLong(Row::keys).sum(),
           "(" + Formats.number(sizes.rows() - rows.size()) + " more not shown; see --limit)");
     }
-    add(table, sizes.bytes(), sizes.keys(), "(total)");
+    add(table, sizes.dataBytes(), sizes.keys(), "(total)");
     table.print(shell);
   }
 
@@ -98,6 +101,7 @@ public final class DuCommand extends DataCommand {
         new Json()
             .put("keys", sizes.keys())
             .put("bytes", sizes.bytes())
+            .put("dataBytes", sizes.dataBytes())
             .put("rows", rows.stream().map(DuCommand::json).toList())
             .put("omitted", sizes.rows() - rows.size());
     shell.say(Printable.json(all.toString()));
@@ -107,6 +111,7 @@ public final class DuCommand extends DataCommand {
     return new Json()
         .put("prefix", row.prefix().toByteArray())
         .put("keys", row.keys())
-        .put("bytes", row.bytes());
+        .put("bytes", row.bytes())
+        .put("dataBytes", row.dataBytes());
   }
 }

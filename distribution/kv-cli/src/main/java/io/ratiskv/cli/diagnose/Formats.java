@@ -1,8 +1,10 @@
 package io.ratiskv.cli.diagnose;
 
 import io.ratiskv.cli.console.Printable;
+import io.ratiskv.protocol.v1.ClientGroup;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Collectors;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** Formats numbers for people, and untrusted text so that a terminal does not interpret it. */
@@ -32,6 +34,13 @@ final class Formats {
       return seconds / 60 + " min";
     }
     return seconds < 48 * 3600 ? seconds / 3600 + " h" : seconds / (24 * 3600) + " d";
+  }
+
+  /** Returns the session numbers as one word, which is empty if there are none. */
+  static String sessions(ClientGroup group) {
+    return group.getSessionsList().stream()
+        .map(String::valueOf)
+        .collect(Collectors.joining(",", "", group.getMoreSessions() ? ",..." : ""));
   }
 
   /** Returns a text like {@link #key}, or a dash if it is empty. */

@@ -11,6 +11,7 @@ import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.internal.OperatorCalls;
+import io.ratiskv.protocol.v1.ClientGroup;
 import io.ratiskv.protocol.v1.ClientInfo;
 import io.ratiskv.service.monitor.Json;
 import java.time.Duration;
@@ -27,6 +28,10 @@ import picocli.CommandLine.Option;
  */
 abstract class LeaderReport<R> implements Callable<Integer> {
   static final String NEEDS = "It needs the admin role, and servers of release 0.8.0 or later.";
+
+  static final String GROUPS =
+      "Clients with the same name, host, principal and release share a row, with up to three of"
+          + " their session numbers for 'kv history --by'. JSON has a row for each client.";
 
   final Shell shell;
 
@@ -80,6 +85,12 @@ abstract class LeaderReport<R> implements Callable<Integer> {
         .put("address", client.getAddress())
         .put("principal", client.getPrincipal())
         .put("release", client.getRelease());
+  }
+
+  /** Describes a single client, with its session if the leader knows one. */
+  static Json jsonOf(ClientInfo client, ClientGroup group) {
+    Json json = jsonOf(client);
+    return group.getSessionsCount() == 0 ? json : json.put("session", group.getSessions(0));
   }
 
   static Json jsonOf(List<Json> rows, long total) {

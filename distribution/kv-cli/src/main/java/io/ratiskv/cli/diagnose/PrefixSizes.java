@@ -1,6 +1,8 @@
 package io.ratiskv.cli.diagnose;
 
 import io.ratiskv.protocol.KeyPrefixes;
+import io.ratiskv.protocol.v1.Entry;
+import io.ratiskv.statemachine.core.KvState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -11,10 +13,16 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * largest rows need memory. A key with too few parts is a row of its own.
  */
 final class PrefixSizes {
-  record Row(ByteString prefix, long keys, long bytes) {}
+  /**
+   * The sums of one sub-prefix.
+   *
+   * @param bytes the size of the keys and values
+   * @param dataBytes what {@code max-data} counts for them
+   */
+  record Row(ByteString prefix, long keys, long bytes, long dataBytes) {}
 
   private static final Comparator<Row> LARGEST_FIRST =
-      Comparator.comparingLong(Row::bytes)
+      Comparator.comparingLong(Row::dataBytes)
           .reversed()
           .thenComparing(Row::prefix, ByteString.unsignedLexicographicalComparator());
 
@@ -28,10 +36,12 @@ final class PrefixSizes {
 
   private long prefixKeys;
   private long prefixBytes;
+  private long prefixDataBytes;
 
   private long rows;
   private long keys;
   private long bytes;
+  private long dataBytes;
 
   /** Creates empty sums for keys whose first {@code start} bytes are equal. */
   PrefixSizes(int start, int depth, int limit) {
@@ -40,14 +50,21 @@ final class PrefixSizes {
     this.limit = limit;
   }
 
-  void add(ByteString key, int valueBytes) {
+  void add(Entry entry) {
+    ByteString key = entry.getKey();
     ByteString own = prefixOf(key);
     if (!own.equals(prefix)) {
       endRow();
       prefix = own;
     }
     prefixKeys++;
-    prefixBytes += key.size() + valueBytes;
+    // An entry has either its value or the length of it.
+    int size = key.size() + entry.getValueSize() + entry.getValue().size();
+    prefixBytes += size;
+    prefixDataBytes += size + KvState.KEY_OVERHEAD_BYTES;
+    if (entry.getExpiresAfterMillis() != 0) {
+      prefixDataBytes += KvState.expiryBytes(key.size());
+    }
   }
 
   private ByteString prefixOf(ByteString key) {
@@ -69,14 +86,16 @@ final class PrefixSizes {
     rows++;
     keys += prefixKeys;
     bytes += prefixBytes;
-    if (smallestFirst.size() < limit || prefixBytes > smallestFirst.element().bytes()) {
-      smallestFirst.add(new Row(prefix, prefixKeys, prefixBytes));
+    dataBytes += prefixDataBytes;
+    if (smallestFirst.size() < limit || prefixDataBytes > smallestFirst.element().dataBytes()) {
+      smallestFirst.add(new Row(prefix, prefixKeys, prefixBytes, prefixDataBytes));
       if (smallestFirst.size() > limit) {
         smallestFirst.remove();
       }
     }
     prefixKeys = 0;
     prefixBytes = 0;
+    prefixDataBytes = 0;
   }
 
   /** Returns the largest rows. Call it after the last key, and before the other getters. */
@@ -95,5 +114,9 @@ final class PrefixSizes {
 
   long bytes() {
     return bytes;
+  }
+
+  long dataBytes() {
+    return dataBytes;
   }
 }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.cli.Run;
 import io.ratiskv.client.CallListener;
+import io.ratiskv.client.Expiry;
 import io.ratiskv.client.If;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvAdmin;
@@ -26,6 +27,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
+import java.util.regex.Pattern;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
@@ -76,18 +78,74 @@ class DiagnosisTest {
           .isEqualTo(
               """
                  SIZE  KEYS  PREFIX
-              3.0 KiB     2  shop/zeta#
-                 17 B     1  shop/acme#
-                 10 B     1  shop/\\x1b[2J
-              3.0 KiB     4  (total)
+              3.2 KiB     2  shop/zeta#
+                117 B     1  shop/acme#
+                110 B     1  shop/\\x1b[2J
+              3.4 KiB     4  (total)
               """);
       assertThat(kv("du", "shop/", "--limit", "1"))
-          .contains("27 B     2  (2 more not shown; see --limit)");
+          .contains("227 B     2  (2 more not shown; see --limit)");
       assertThat(kv("du", "sh", "--depth", "2", "--limit", "1", "--json"))
           .isEqualTo(
               """
-              {"keys":4,"bytes":3099,"rows":[{"prefix":"shop/zeta#","keys":2,"bytes":3072}],"omitted":2}
+              {"keys":4,"bytes":3099,"dataBytes":3499,"rows":[{"prefix":"shop/zeta#","keys":2,"bytes":3072,"dataBytes":3272}],"omitted":2}
               """);
+    }
+  }
+
+  @Test
+  void duRanksAndTotalsByWhatTheDataLimitCounts() {
+    try (KvClient kv = client("loader");
+        KvAdmin admin = KvAdmin.withTimeout(TIMEOUT)) {
+      kv.put("mixed/docs/1", new byte[200]);
+      kv.put("mixed/seen/1", "1", Expiry.after(Duration.ofHours(1)));
+      kv.put("mixed/seen/2", "1", kv.lease(TIMEOUT));
+
+      assertThat(kv("du", "mixed/", "--limit", "1")).contains("470 B     2  mixed/seen/");
+      eventually(
+          () ->
+              assertThat(kv("du", "--json"))
+                  .contains(
+                      "\"dataBytes\":" + admin.status(follower()).data().size() + ",\"rows\""));
+    }
+  }
+
+  @Test
+  void topNamesTheClientsThatCountARangeAlsoInAView() {
+    try (KvClient counter = client("counter");
+        KvClient viewer = client("viewer")) {
+      counter.put("counted/1", "v");
+      var top = CompletableFuture.supplyAsync(() -> kv("top", "--time", "1s"));
+      while (!top.isDone()) {
+        var unused = counter.count(KeyRange.prefix("counted/"));
+        viewer.read(view -> view.count(KeyRange.prefix("counted/")));
+      }
+      String some = " [1-9][\\d,]*  ";
+
+      assertThat(top.join())
+          .contains("COUNTED  CLIENT")
+          .containsPattern(some + "counter  " + ADDRESS + "  session \\d+\n")
+          .containsPattern(some + "viewer  " + ADDRESS + "\n")
+          .containsPattern(some + "counted/\n");
+    }
+  }
+
+  @Test
+  void equalClientsShareARowOfTheTableButNotOfTheJson() {
+    try (KvClient first = client("twin");
+        KvClient second = client("twin")) {
+      first.put("twin", "1");
+      second.put("twin", "2");
+
+      List<String> sessions =
+          Pattern.compile("\"twin\"[^}]*\"session\":(\\d+)")
+              .matcher(kv("clients", "--json"))
+              .results()
+              .map(found -> found.group(1))
+              .toList();
+      assertThat(sessions).hasSize(2).doesNotHaveDuplicates();
+      assertThat(kv("clients"))
+          .containsPattern("twin +127\\.0\\.0\\.1 .* 2  " + String.join(",", sessions) + "\n");
     }
   }
 
@@ -143,7 +201,7 @@ class DiagnosisTest {
   @Test
   void clientsShowsWhatAClientKeepsOpenUntilItCloses() {
     String name = "büro \033[31m";
-    String row = "büro \\\\x1b\\[31m +" + ADDRESS + " +- +\\S+ +[\\d.]+ s +1 +1 +1\n";
+    String row = "büro \\\\x1b\\[31m +" + ADDRESS + " +- +\\S+ +[\\d.]+ s +1 +1 +1 +1 +\\d+\n";
     try (KvClient kv = client(name)) {
       var unusedLease = kv.lease(TIMEOUT);
       var unusedMirror = kv.mirror(KeyRange.prefix("seats/"));

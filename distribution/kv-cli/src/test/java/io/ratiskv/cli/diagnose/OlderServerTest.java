@@ -61,7 +61,7 @@ class OlderServerTest {
   void duMeasuresTheValuesOfAnOrdinaryScan() {
     Run run = Run.kv("du", "--endpoints", endpoint);
 
-    assertThat(run.out()).as(run.err()).contains("9 B     1  a/\n").doesNotContain("secret");
+    assertThat(run.out()).as(run.err()).contains("109 B     1  a/\n").doesNotContain("secret");
   }
 
   private static final class OldAdmin extends AdminGrpc.AdminImplBase {
