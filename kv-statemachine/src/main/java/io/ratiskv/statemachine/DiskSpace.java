@@ -52,7 +52,8 @@ public record DiskSpace(long free, long capacity, long database, long temporary)
   /**
    * Returns whether overwrites are about to fill the disk. Implies {@link #isLow}.
    *
-   * @param expectedBytes the writes that are expected soon; each goes to the log and to a seal
+   * @param expectedBytes the writes that are expected soon, which are those of the last minute;
+   *     each goes to the log and to a seal
    */
   public boolean isExhaustedBy(long expectedBytes) {
     return settled().free < Math.min(2 * expectedBytes, SEAL_AND_LOG_BYTES) && isLow();

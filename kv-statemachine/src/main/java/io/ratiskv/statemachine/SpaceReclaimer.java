@@ -14,7 +14,10 @@ import org.slf4j.LoggerFactory;
  * written to, so data that has shrunk needs three more steps: a seal, the release of the previous
  * base, and a compaction. This class also bounds what readers keep, and starts no compaction that
  * could fill the disk: while those of the database might, it runs partial ones that fit.
- * Thread-safe.
+ *
+ * <p>While the disk is nearly full, it compacts as soon as the data has shrunk by a hundredth and
+ * by at least 1 MiB, and seals early to shorten the log. {@link DiskSpace} has the other
+ * thresholds. Thread-safe.
  */
 final class SpaceReclaimer {
   private static final Logger LOG = LoggerFactory.getLogger(SpaceReclaimer.class);

@@ -9,12 +9,15 @@ import java.time.Duration;
  * fill the heap again, and harm the application.
  *
  * <p>After an {@link OutOfMemoryError}, a member restarts only once the heap has room for the data
- * that it held. If the error struck while it loaded data of unknown size, it does not restart.
+ * that it held. It waits three delays for that, and longer while the application keeps filling the
+ * heap, and requests a garbage collection after each delay without room. If the error struck while
+ * it loaded data of unknown size, it cannot tell whether the application was the cause, and does
+ * not restart.
  *
  * <p>That size is an estimate. So a start also counts against the member if it ends in a full heap
  * before the member is ready, although the heap had room throughout the delay before it. An
- * application that fills the heap by itself does so during the delay too. Confined to the member's
- * thread.
+ * application that fills the heap by itself does so during the delay too. Two such starts in a row
+ * are final. Confined to the member's thread.
  */
 final class HeapFit {
   /** A single start may coincide with a large request of the application. */

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 
 /**
  * Collects the keys for KEYS and SCAN within bounded memory. The size of a listing is unknown until
- * it ends, so all start at once and share a little memory. One that outgrows it starts again, in
+ * it ends, so all start at once and share 1/32 of the heap. One that outgrows it starts again, in
  * turn with the other large ones. Confined to the event loop.
  */
 final class Listings {

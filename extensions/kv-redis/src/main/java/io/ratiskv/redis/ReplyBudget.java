@@ -2,7 +2,7 @@ package io.ratiskv.redis;
 
 /**
  * Bounds the replies of scripts and transactions that wait for their commit, for all clients of a
- * port together. Confined to the event loop.
+ * port together, to 1/8 of the heap. Confined to the event loop.
  */
 final class ReplyBudget {
   /** A reply up to this size is never rejected, so other clients cannot make a command fail. */

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * keeps no reply: it executes its command again in its turn.
  *
  * <p>A client that reads slowly must neither be disconnected nor hold up the others. So one
- * <em>extra</em> reply may pass it, which does not count against the port's memory limit.
+ * <em>extra</em> reply may pass it, which does not count against the port's memory limit. It passes
+ * after about a second, and only if all replies together fit in 7/16 of the heap.
  *
  * <p>Confined to the event loop.
  */

@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks the disks of the members while this server is the leader, so that its writes fill none
  * that the quorum needs. A member that reports no disk counts as having space, and one that does
- * not respond or is still catching up does not count. Thread-safe and non-blocking.
+ * not respond or is more than five seconds behind does not count. The followers are polled twice
+ * per second. Thread-safe and non-blocking.
  */
 public final class MemberDisks implements AutoCloseable {
   /** How long a response counts. It outlasts a pause of a follower, which must not fail writes. */
