@@ -8,6 +8,7 @@ import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.DurationConverter;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.cli.console.SignalHook;
 import io.ratiskv.cli.continuous.ContinuousBackup;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
@@ -41,7 +42,7 @@ import picocli.CommandLine.Parameters;
       "'kv offline verify FILE' verifies it again; 'kv restore' creates a new cluster from it.",
       "With --continuous, FILE is a directory, and the command runs until it is stopped. It takes"
           + " full backups and copies the log between them, so that 'kv restore', 'kv export' and"
-          + " 'kv history' can read any point."
+          + " 'kv history' can read any point. On SIGTERM or Ctrl-C, it first catches up for at most 8 s."
     },
     footer = {
       "",
@@ -79,7 +80,8 @@ public final class BackupCommand implements Callable<Integer> {
       names = "--keep",
       paramLabel = "TIME",
       converter = DurationConverter.class,
-      description = "How far back a continuous backup can restore every point. Default: 7d.")
+      description =
+          "How far back a continuous backup can restore every point, such as 12h or 30d; m means minutes. Default: 7d.")
   private @Nullable Duration keep;
 
   @Option(names = "--json", description = "Print a JSON object.")
@@ -141,15 +143,20 @@ public final class BackupCommand implements Callable<Integer> {
             connection.tls(),
             kept,
             Collections.min(List.of(kept, Duration.ofDays(1))),
-            timeout);
+            timeout,
+            connection.cluster());
+    ContinuousBackup backup =
+        new ContinuousBackup(
+            options, shell::note, (written, summary) -> shell.say(describe(written, summary)));
+    SignalHook hook = new SignalHook("kv-catch-up", backup::stop);
     try {
-      new ContinuousBackup(
-              options, shell::note, (written, summary) -> shell.say(describe(written, summary)))
-          .run();
+      backup.run();
     } catch (InterruptedException e) {
       shell.note("the continuous backup was stopped");
     } catch (IOException e) {
       throw OfflineReport.failure("the continuous backup cannot run", e);
+    } finally {
+      hook.remove();
     }
     return ExitCode.DONE.number();
   }

@@ -35,13 +35,17 @@ final class ContinuousReport {
     if (inventory.ranges().isEmpty()) {
       faults.add(path + " has no intact full backup, so nothing can be restored");
     }
-    String verdict = "a continuous backup";
+    int gaps = inventory.gaps().size();
+    String verdict = "a continuous backup" + (gaps == 0 ? "" : " with " + Count.of(gaps, "gap"));
     if (rehearsal != null && faults.isEmpty()) {
       int compared = 0;
       for (Inventory.Range range : inventory.ranges()) {
         compared += Rehearsal.run(directory, range, rehearsal, steps);
       }
-      verdict = "whole, " + verdict + " whose log reproduced " + Count.of(compared, "full backup");
+      verdict =
+          (gaps == 0 ? "whole, " + verdict : verdict + ",")
+              + " whose log reproduced "
+              + Count.of(compared, "full backup");
     }
     shell.say(json ? json(path, inventory, faults).toString() : words(path, verdict, inventory));
     faults.forEach(fault -> shell.note("error: " + fault));
@@ -54,6 +58,10 @@ final class ContinuousReport {
     lines.add("  epoch       " + Long.toUnsignedString(inventory.epoch()));
     for (Inventory.Range range : inventory.ranges()) {
       lines.add("  restorable  " + range.first() + " to " + range.last());
+    }
+    for (Inventory.Gap gap : inventory.gaps()) {
+      String end = gap.before() == null ? "and no full backup follows" : "before " + gap.before();
+      lines.add("  gap         after " + gap.after() + ", " + end);
     }
     return String.join("\n", lines);
   }
@@ -69,7 +77,13 @@ final class ContinuousReport {
         .put("path", path.toString())
         .put("epoch", inventory.epoch())
         .put("ranges", ranges)
-        .put("faults", faults.stream().map(fault -> new Json().put("fault", fault)).toList());
+        .put("faults", faults.stream().map(fault -> new Json().put("fault", fault)).toList())
+        .put("gaps", inventory.gaps().stream().map(ContinuousReport::json).toList());
+  }
+
+  private static Json json(Inventory.Gap gap) {
+    Json object = new Json().put("after", json(gap.after()));
+    return gap.before() == null ? object : object.put("before", json(gap.before()));
   }
 
   private static Json json(Inventory.Bound bound) {

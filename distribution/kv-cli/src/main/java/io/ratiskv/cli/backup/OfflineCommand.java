@@ -74,7 +74,7 @@ public final class OfflineCommand {
             + " much heap as the server. If a rocksdb server stopped while it imported a snapshot,"
             + " it can also need space for the data in java.io.tmpdir.",
         "For a continuous backup, replays each restorable range, and compares the result with every"
-            + " later full backup, byte for byte."
+            + " later full backup, byte for byte. One with a gap is not called whole, but exits with 0."
       })
   int verify(
       @Parameters(
@@ -223,7 +223,8 @@ public final class OfflineCommand {
 
   private ExitCode examineBackup(Path path, boolean verifies, boolean json) throws IOException {
     SnapshotSummary backup;
-    try (InputStream in = PastStates.openFile("verifying a snapshot", path, new LongSteps(shell::note))) {
+    try (InputStream in =
+        PastStates.openFile("verifying a snapshot", path, new LongSteps(shell::note))) {
       backup = SnapshotReader.check(path.toString(), in);
     }
     say(

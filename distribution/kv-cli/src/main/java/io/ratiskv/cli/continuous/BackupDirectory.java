@@ -5,6 +5,7 @@ import io.ratiskv.statemachine.core.SnapshotSummary;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -13,10 +14,13 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The files that the directory of a continuous backup had when it was listed, oldest first. */
 public final class BackupDirectory {
@@ -27,12 +31,17 @@ public final class BackupDirectory {
 
   private static final Pattern BACKUP = Pattern.compile("backup-(\\d{18})-(\\d{8}T\\d{6}Z)");
   private static final Pattern LOG = Pattern.compile("log-(\\d{18})");
+  private static final Pattern CORRUPT =
+      Pattern.compile("(?:backup|log)-(\\d{18})(?:-\\w+)?\\.corrupt");
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
   private final Path path;
   private final List<FullBackup> backups = new ArrayList<>();
   private final List<LogFile> logs = new ArrayList<>();
+
+  /** The files that were set aside, with the index in their names. */
+  private final Map<Path, Long> corrupt = new TreeMap<>();
 
   private BackupDirectory(Path path) {
     this.path = path;
@@ -50,7 +59,10 @@ public final class BackupDirectory {
   private void add(Path file) {
     Matcher backup = BACKUP.matcher(file.getFileName().toString());
     Matcher log = LOG.matcher(file.getFileName().toString());
-    if (log.matches()) {
+    Matcher aside = CORRUPT.matcher(file.getFileName().toString());
+    if (aside.matches()) {
+      corrupt.put(file, Long.parseLong(aside.group(1)));
+    } else if (log.matches()) {
       logs.add(new LogFile(file, Long.parseLong(log.group(1))));
     } else if (backup.matches()) {
       try {
@@ -85,12 +97,32 @@ public final class BackupDirectory {
         directory.resolve(String.format(Locale.ROOT, "log-%018d", firstIndex)), firstIndex);
   }
 
+  /** Renames a corrupt file so that no replay uses it, and returns its new name. */
+  static String setAside(Path file) throws IOException {
+    String name = file.getFileName() + ".corrupt";
+    Files.move(file, file.resolveSibling(name), StandardCopyOption.ATOMIC_MOVE);
+    return name;
+  }
+
+  /** Returns the files that were set aside, and have a lower index in their names. */
+  List<Path> corruptBefore(long index) {
+    return corrupt.entrySet().stream()
+        .filter(each -> each.getValue() < index)
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
   Path path() {
     return path;
   }
 
   List<FullBackup> backups() {
     return backups;
+  }
+
+  /** Returns the full backup from which the end of the log is restored; null if there is none. */
+  @Nullable FullBackup newestBackup() {
+    return backups.isEmpty() ? null : backups.get(backups.size() - 1);
   }
 
   List<LogFile> logs() {

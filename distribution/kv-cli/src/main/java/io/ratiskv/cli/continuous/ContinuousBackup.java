@@ -2,39 +2,39 @@ package io.ratiskv.cli.continuous;
 
 import io.ratiskv.cli.connection.EndpointFailures;
 import io.ratiskv.cli.console.CommandException;
-import io.ratiskv.cli.console.ExitCode;
+import io.ratiskv.cli.console.DurationWords;
 import io.ratiskv.cli.continuous.LogSource.State;
 import io.ratiskv.cli.continuous.LogSource.Status;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Tls;
-import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.internal.OperatorCalls;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a continuous backup: one thread for each server copies the log ({@link LogSource}), and
- * another takes {@link FullBackups}. The calling thread follows the membership. The process may be
- * killed at any instant.
+ * Runs a continuous backup: one thread for each server copies the log ({@link LogSource}), one
+ * takes {@link FullBackups}, and one runs the {@link DirectoryWatch}. The calling thread follows
+ * the membership. The process may be killed at any instant.
  */
 public final class ContinuousBackup {
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
@@ -42,12 +42,16 @@ public final class ContinuousBackup {
   /** Long enough for the largest reply on a slow link. Other servers do not wait for it. */
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
+  /** Below the ten seconds after which Docker kills a process. */
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(8);
+
   /**
    * The settings of a backup.
    *
    * @param keep how far back every point stays restorable
    * @param maxAge the age of the newest full backup at which the next is due
    * @param timeout how long a full backup may make no progress
+   * @param cluster the name that the cluster must have; empty for any
    */
   public record Options(
       Path directory,
@@ -55,10 +59,24 @@ public final class ContinuousBackup {
       @Nullable Tls tls,
       Duration keep,
       Duration maxAge,
-      Duration timeout) {}
+      Duration timeout,
+      String cluster) {
+    /** Creates the settings for a cluster with any name. */
+    public Options(
+        Path directory,
+        List<String> endpoints,
+        @Nullable Tls tls,
+        Duration keep,
+        Duration maxAge,
+        Duration timeout) {
+      this(directory, endpoints, tls, keep, maxAge, timeout, "");
+    }
+  }
 
-  private interface Task {
-    void run() throws IOException, InterruptedException;
+  /** The work of one thread. */
+  interface Task {
+    /** Does what is due, and returns the time until the next call. */
+    Duration step() throws InterruptedException;
   }
 
   private record Running(LogSource source, Thread thread) {}
@@ -70,7 +88,15 @@ public final class ContinuousBackup {
   private final BlockingQueue<Throwable> failure = new ArrayBlockingQueue<>(1);
   private final List<Thread> threads = new ArrayList<>();
   private final EndpointFailures failures;
+  private final BackupClock clock = BackupClock.SYSTEM;
+  private final CountDownLatch ended = new CountDownLatch(1);
   private boolean hasBeenServed;
+
+  /** Null until {@link #stop} is called. */
+  private volatile @Nullable CatchUp catchUp;
+
+  /** The last restorable entry once the backup has caught up for a stop; otherwise -1. */
+  private volatile long finalIndex = -1;
 
   /** Creates a backup. Any of its threads may call the two listeners. */
   public ContinuousBackup(
@@ -82,63 +108,90 @@ public final class ContinuousBackup {
   }
 
   /**
-   * Runs until the thread is interrupted. It outlasts outages of the cluster and a full disk.
+   * Runs until the thread is interrupted, or until it has caught up after {@link #stop}. It
+   * outlasts outages of the cluster and a full disk.
    *
-   * @throws CommandException if the directory is in use or belongs to another cluster, or if the
-   *     servers reject the backup from the start
+   * @throws CommandException if the directory is in use or belongs to another cluster or history,
+   *     or if the servers reject the backup from the start
    * @throws IOException if the directory cannot be opened
    */
   public void run() throws IOException, InterruptedException {
     Path directory = options.directory();
-    DurableFiles.createDirectory(directory.toAbsolutePath());
-    try (FileChannel lock =
-        DurableFiles.open(
-            directory.resolve(BackupDirectory.LOCK),
-            StandardOpenOption.CREATE,
-            StandardOpenOption.WRITE)) {
-      lock(lock);
-      try (DirectoryStream<Path> leftovers =
-          Files.newDirectoryStream(directory, BackupDirectory.PARTIAL + "*")) {
-        for (Path leftover : leftovers) {
-          Files.delete(leftover);
-        }
-      }
-      try (KvAdmin admin = KvAdmin.withTimeout(READ_TIMEOUT, options.tls());
-          LogCopy copy =
-              new LogCopy(
-                  BackupDirectory.list(directory), line -> notes.accept("warning: " + line))) {
-        supervise(new LogSource.Shared(admin, copy, new Turn(), sources.keySet(), notes));
-      }
+    try (BackupLock lock = new BackupLock(directory);
+        KvAdmin admin =
+            KvAdmin.withTimeout(READ_TIMEOUT, options.tls()).forCluster(options.cluster(), 0)) {
+      lock.acquire();
+      deleteLeftovers();
+      notes.accept(
+          "keeping every point of the last %s; older files in %s are deleted"
+              .formatted(DurationWords.of(options.keep()), directory));
+      Consumer<String> warnings = line -> notes.accept("warning: " + line);
+      BackupDirectory start = BackupDirectory.list(directory);
+      LogCopy copy = new LogCopy(start, clock, warnings);
+      LogSource.Shared shared =
+          new LogSource.Shared(
+              endpoint -> OperatorCalls.get().connect(admin, endpoint),
+              copy,
+              new Turn(),
+              clock,
+              sources.keySet(),
+              notes);
+      supervise(shared, new DirectoryWatch(start, lock, copy, clock, warnings));
+    } finally {
+      ended.countDown();
     }
   }
 
-  private void lock(FileChannel file) throws IOException {
+  /**
+   * Lets the backup copy what the servers have applied by now, and reports the result. Blocks for
+   * at most eight seconds, after which the process may exit. Thread-safe.
+   */
+  public void stop() {
+    catchUp = new CatchUp(clock.nanos());
     try {
-      if (file.tryLock() != null) {
-        return;
-      }
-    } catch (OverlappingFileLockException e) {
-      // This process has the lock.
+      var unused = ended.await(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
-    throw new CommandException(
-        ExitCode.DATA_UNUSABLE,
-        options.directory()
-            + " is in use by another continuous backup: stop it, or choose another directory");
+    notes.accept(
+        finalIndex >= 0
+            ? "the continuous backup has caught up with the servers that respond, and stops at entry "
+                + finalIndex
+            : "warning: the continuous backup stops, and may lack the last writes; 'kv offline inspect' shows where it ends");
   }
 
-  private void supervise(LogSource.Shared shared) throws IOException, InterruptedException {
+  private void deleteLeftovers() throws IOException {
+    try (DirectoryStream<Path> leftovers =
+        Files.newDirectoryStream(options.directory(), BackupDirectory.PARTIAL + "*")) {
+      for (Path leftover : leftovers) {
+        Files.delete(leftover);
+      }
+    }
+  }
+
+  private void supervise(LogSource.Shared shared, DirectoryWatch watch)
+      throws InterruptedException {
     try {
       FullBackups full =
-          new FullBackups(options, notes, onFullBackup, shared.copy(), this::serving);
-      start("kv-full-backups", full::run);
+          new FullBackups(
+              options,
+              shared,
+              watch,
+              new LeaderDownload(options, this::serving, notes),
+              onFullBackup);
+      start("kv-directory", watch::step, () -> {});
+      start("kv-full-backups", full::step, full::discard);
       Throwable failed = null;
       while (failed == null) {
+        // Taken first, so that it names no member that is not being asked.
+        Map<String, Status> statuses = new HashMap<>();
+        sources.forEach((endpoint, running) -> statuses.put(endpoint, running.source().status()));
         followMembers(shared);
         checkServed(shared.copy());
+        if (statuses.keySet().equals(sources.keySet()) && mayStop(statuses, shared.copy(), watch)) {
+          return;
+        }
         failed = failure.poll(CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
-      }
-      if (failed instanceof IOException known) {
-        throw known;
       }
       throw failed instanceof RuntimeException known ? known : new IllegalStateException(failed);
     } finally {
@@ -149,16 +202,35 @@ public final class ContinuousBackup {
     }
   }
 
-  private Thread start(String name, Task task) {
+  private boolean mayStop(Map<String, Status> statuses, LogCopy copy, DirectoryWatch watch) {
+    CatchUp stopping = catchUp;
+    OptionalLong target = stopping == null ? OptionalLong.empty() : stopping.target(statuses);
+    if (target.isEmpty() || copy.claimedIndex() < target.getAsLong()) {
+      return false;
+    }
+    if (target.getAsLong() < 0) {
+      return true;
+    }
+    watch.check();
+    long claimed = copy.claimedIndex();
+    finalIndex = claimed >= target.getAsLong() && copy.confirmations().isConfirmed() ? claimed : -1;
+    return finalIndex >= 0;
+  }
+
+  private Thread start(String name, Task task, Runnable cleanUp) {
     Thread thread =
         new Thread(
             () -> {
               try {
-                task.run();
+                while (true) {
+                  Thread.sleep(task.step().toMillis());
+                }
               } catch (InterruptedException e) {
                 // The backup or this source was stopped.
-              } catch (IOException | RuntimeException | Error e) {
+              } catch (RuntimeException | Error e) {
                 failure.offer(e);
+              } finally {
+                cleanUp.run();
               }
             },
             name);
@@ -188,7 +260,9 @@ public final class ContinuousBackup {
     for (String endpoint : wanted) {
       if (!sources.containsKey(endpoint)) {
         LogSource source = new LogSource(endpoint, shared);
-        sources.put(endpoint, new Running(source, start("kv-log-" + endpoint, source::run)));
+        sources.put(
+            endpoint,
+            new Running(source, start("kv-log-" + endpoint, source::poll, source::close)));
       }
     }
   }

@@ -23,4 +23,15 @@ record FullBackup(Path path, long index, Instant time) {
       return null;
     }
   }
+
+  /** Throws if the file's content is another backup than its name and its directory imply. */
+  void checkIdentity(SnapshotSummary found, long epoch) throws CorruptSnapshotException {
+    if (found.index() != index || found.epoch() != epoch) {
+      throw new CorruptSnapshotException(
+          path.toString(),
+          0,
+          "entry " + index + " of epoch " + Long.toUnsignedString(epoch),
+          "entry " + found.index() + " of epoch " + Long.toUnsignedString(found.epoch()));
+    }
+  }
 }

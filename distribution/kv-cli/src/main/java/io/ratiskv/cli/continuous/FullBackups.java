@@ -1,29 +1,22 @@
 package io.ratiskv.cli.continuous;
 
-import io.ratiskv.cli.connection.LeaderCalls;
 import io.ratiskv.cli.console.CommandException;
-import io.ratiskv.client.KvAdmin;
-import io.ratiskv.client.KvException;
-import io.ratiskv.client.ServerStatus;
-import io.ratiskv.ratis.storage.BackupFile;
-import io.ratiskv.statemachine.DurableFiles;
-import io.ratiskv.statemachine.LongSteps;
-import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/** Takes the full backups of a continuous backup when they are due, and prunes its directory. */
+/**
+ * Takes the full backups of a continuous backup when they are due, and prunes its directory. It
+ * changes the directory only while a server confirms the copied history. Not thread-safe.
+ */
 final class FullBackups {
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
   private static final Duration LISTING_INTERVAL = Duration.ofMinutes(1);
@@ -33,136 +26,158 @@ final class FullBackups {
   /** Each attempt can cost the leader a snapshot. */
   private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(10);
 
+  /** The source of full backups. */
+  interface Download {
+    /** Writes and verifies a backup that has every entry that was committed before this call. */
+    SnapshotSummary to(Path file) throws IOException;
+  }
+
+  /** A backup that waits until a server with the copied history has reached it. */
+  private record Pending(SnapshotSummary summary, CheckedFiles.Stamp stamp, long startNanos) {}
+
   private final ContinuousBackup.Options options;
   private final Consumer<String> notes;
   private final BiConsumer<Path, SnapshotSummary> onWritten;
   private final LogCopy copy;
-  private final Supplier<List<String>> servers;
+  private final BackupClock clock;
+  private final DirectoryWatch watch;
+  private final Download download;
   private final Pruning pruning;
+  private final Path partial;
+  private Duration retryDelay = FIRST_RETRY_DELAY;
+  private long listedNanos;
+  private @Nullable Pending pending;
 
-  /**
-   * Creates the task.
-   *
-   * @param servers returns the endpoints that currently serve the log
-   */
   FullBackups(
       ContinuousBackup.Options options,
-      Consumer<String> notes,
-      BiConsumer<Path, SnapshotSummary> onWritten,
-      LogCopy copy,
-      Supplier<List<String>> servers) {
+      LogSource.Shared shared,
+      DirectoryWatch watch,
+      Download download,
+      BiConsumer<Path, SnapshotSummary> onWritten) {
     this.options = options;
-    this.notes = notes;
+    this.notes = shared.notes();
+    this.copy = shared.copy();
+    this.clock = shared.clock();
+    this.watch = watch;
+    this.download = download;
     this.onWritten = onWritten;
-    this.copy = copy;
-    this.servers = servers;
-    this.pruning = new Pruning(this::warn);
+    this.pruning = new Pruning(watch, notes);
+    this.partial = options.directory().resolve(BackupDirectory.PARTIAL + "full");
+    this.listedNanos = clock.nanos();
   }
 
-  /** Runs until the thread is interrupted. */
-  void run() throws IOException, InterruptedException {
-    List<FullBackup> backups = BackupDirectory.list(options.directory()).backups();
-    if (!backups.isEmpty() && !pruning.isIntact(backups.get(backups.size() - 1))) {
-      copy.backupIsCorrupt();
-    }
-    Duration retryDelay = FIRST_RETRY_DELAY;
-    while (true) {
-      try {
+  /**
+   * Does what is due, and returns the time until the next call.
+   *
+   * @throws CommandException if the cluster has another history
+   */
+  Duration step() throws InterruptedException {
+    try {
+      if (pending == null) {
         check();
-        retryDelay = FIRST_RETRY_DELAY;
-        awaitNextCheck();
-      } catch (IOException | UncheckedIOException | KvException | CommandException e) {
-        if (Thread.interrupted()) {
-          throw new InterruptedException();
-        }
-        warn(
-            "no full backup was taken; the next attempt is in %d s: %s"
-                .formatted(retryDelay.toSeconds(), e.getMessage()));
-        Thread.sleep(retryDelay.toMillis());
-        retryDelay = Collections.min(List.of(retryDelay.multipliedBy(2), MAX_RETRY_DELAY));
       }
+      if (pending != null) {
+        publish(pending);
+      }
+      return CHECK_INTERVAL;
+    } catch (IOException | UncheckedIOException e) {
+      discard();
+      if (Thread.interrupted()) {
+        throw new InterruptedException();
+      }
+      Duration delay = retryDelay;
+      notes.accept(
+          "warning: no full backup was taken; the next attempt is in %d s: %s"
+              .formatted(delay.toSeconds(), e.getMessage()));
+      retryDelay = Collections.min(List.of(delay.multipliedBy(2), MAX_RETRY_DELAY));
+      listedNanos = clock.nanos() - LISTING_INTERVAL.toNanos();
+      return delay;
     }
   }
 
-  private void awaitNextCheck() throws InterruptedException {
-    Duration wait = Collections.min(List.of(LISTING_INTERVAL, options.maxAge().dividedBy(4)));
-    long start = System.nanoTime();
-    do {
-      Thread.sleep(CHECK_INTERVAL.toMillis());
-    } while (copy.isRestorable() && System.nanoTime() - start < wait.toNanos());
+  /** Deletes a backup that is not published. If that fails, the next start deletes it. */
+  void discard() {
+    pending = null;
+    var unused = partial.toFile().delete();
   }
 
   private void check() throws IOException {
-    List<String> serving = servers.get();
-    if (serving.isEmpty() || copy.nextIndex() == 0) {
+    Confirmations servers = copy.confirmations();
+    if (servers.isInDoubt()) {
+      notes.accept(
+          "warning: no server has reached the end of this backup; comparing it with a full backup");
+      take();
+      return;
+    }
+    Duration interval = Collections.min(List.of(LISTING_INTERVAL, options.maxAge().dividedBy(4)));
+    if (!servers.isConfirmed()
+        || (copy.isRestorable() && !clock.hasPassed(interval, listedNanos))) {
+      return;
+    }
+    listedNanos = clock.nanos();
+    watch.check();
+    if (copy.position() == null) {
+      throw new IOException(options.directory() + " is not usable");
+    }
+    if (copy.nextIndex() == 0) {
+      // The log must begin before the full backup ends.
       return;
     }
     BackupDirectory directory = BackupDirectory.list(options.directory());
     // Both clocks must agree that a point is old: this machine's, and the leader's.
-    long nowMillis = Math.min(System.currentTimeMillis(), copy.leaderMillis());
-    pruning.before(Instant.ofEpochMilli(nowMillis).minus(options.keep()), directory);
+    Instant now = Collections.min(List.of(clock.now(), Instant.ofEpochMilli(copy.leaderMillis())));
+    pruning.before(now.minus(options.keep()), directory, copy.epoch());
     if (!copy.isRestorable() || isDue(directory)) {
-      take(serving);
+      take();
+    } else {
+      retryDelay = FIRST_RETRY_DELAY;
     }
   }
 
   private boolean isDue(BackupDirectory directory) {
-    if (directory.backups().isEmpty()) {
+    FullBackup newest = directory.newestBackup();
+    if (newest == null) {
       return true;
     }
-    FullBackup newest = directory.backups().get(directory.backups().size() - 1);
     long logBytes =
         directory.logsFrom(newest.index() + 1).stream()
             .mapToLong(log -> log.path().toFile().length())
             .sum();
-    return Duration.between(newest.time(), Instant.now()).abs().compareTo(options.maxAge()) >= 0
+    return Duration.between(newest.time(), clock.now()).abs().compareTo(options.maxAge()) >= 0
         || logBytes > Math.max(MIN_LOG_BYTES, newest.path().toFile().length());
   }
 
-  private void take(List<String> serving) throws IOException {
-    Path partial = options.directory().resolve(BackupDirectory.PARTIAL + "full");
-    try (LeaderCalls leader = new LeaderCalls(serving, options.timeout(), options.tls())) {
-      SnapshotSummary summary = leader.call((admin, endpoint) -> write(partial, admin, endpoint));
-      if (!copy.admits(summary.epoch())) {
-        throw new IOException("the leader belongs to another cluster");
-      }
-      Path file =
-          BackupDirectory.newBackup(options.directory(), summary.index(), Instant.now()).path();
-      Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
-      DurableFiles.forceParent(file);
-      copy.backupWritten(summary.index());
-      onWritten.accept(file, summary);
-    } finally {
-      Files.deleteIfExists(partial);
+  private void take() throws IOException {
+    KnownHistory before = copy.history();
+    SnapshotSummary summary = download.to(partial);
+    if (!copy.admits(summary.epoch())) {
+      throw new IOException("the leader belongs to another cluster");
     }
+    if (before.isAheadOf(summary)) {
+      discard();
+      throw copy.diverged(
+          "the leader (entry %d, version %d) lacks some of what %s has (entry %d, version %d)"
+              .formatted(
+                  summary.index(),
+                  summary.version(),
+                  options.directory(),
+                  before.index(),
+                  before.version()));
+    }
+    copy.confirmations().resetIndex();
+    pending = new Pending(summary, CheckedFiles.Stamp.of(partial), clock.nanos());
   }
 
-  private SnapshotSummary write(Path file, KvAdmin admin, String endpoint) {
-    try {
-      checkSpace(admin.status(endpoint).data());
-      return BackupFile.write(
-          file,
-          out -> {
-            var unused = admin.backup(endpoint, out);
-          },
-          new LongSteps(notes));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e.getMessage(), e);
+  /** The leader may have been reset just before the download, and have passed the copy since. */
+  private void publish(Pending backup) throws IOException {
+    if (copy.history().backup() == null
+        || copy.confirmations().index() >= backup.summary().index()) {
+      Path file = watch.publish(partial, backup.summary(), backup.stamp());
+      pending = null;
+      retryDelay = FIRST_RETRY_DELAY;
+      onWritten.accept(file, backup.summary());
+    } else if (clock.hasPassed(MAX_RETRY_DELAY, backup.startNanos())) {
+      throw new IOException("no server has confirmed that it continues the copied log");
     }
-  }
-
-  /** A backup that cannot fit would cost the leader a snapshot, and take the log's last space. */
-  private void checkSpace(ServerStatus.Data data) throws IOException {
-    long needed = SnapshotFile.estimateLength(data.keys(), data.bytes());
-    long free = Files.getFileStore(options.directory()).getUsableSpace();
-    if (free < needed) {
-      throw new IOException(
-          "it needs about %d bytes, but %s has only %d free: add space, or lower --keep"
-              .formatted(needed, options.directory(), free));
-    }
-  }
-
-  private void warn(String problem) {
-    notes.accept("warning: " + problem);
   }
 }

@@ -30,6 +30,13 @@ public final class Inventory {
   /** A full backup and the log after it, which can restore every state between the two bounds. */
   public record Range(Bound first, Bound last) {}
 
+  /**
+   * Points that cannot be restored.
+   *
+   * @param before the next restorable state; null if no full backup follows
+   */
+  public record Gap(Bound after, @Nullable Bound before) {}
+
   /** Consecutive intact entries. */
   private record Run(long firstIndex, Bound last) {}
 
@@ -77,6 +84,22 @@ public final class Inventory {
     return ranges;
   }
 
+  /** Returns the gaps between the ranges and after the last one, oldest first. */
+  public List<Gap> gaps() {
+    List<Gap> gaps = new ArrayList<>();
+    for (int i = 0; i < ranges.size(); i++) {
+      Bound end = ranges.get(i).last();
+      Bound next = i + 1 < ranges.size() ? ranges.get(i + 1).first() : null;
+      // A full backup commits one entry without a change, and can arrive before that entry does.
+      if (next == null
+          ? lastIndex() > end.index()
+          : (next.index() > end.index() + 1 || next.version() > end.version())) {
+        gaps.add(new Gap(end, next));
+      }
+    }
+    return gaps;
+  }
+
   /** Describes each missing, truncated or corrupt file. A gap is no fault. */
   public List<String> faults() {
     return List.copyOf(faults.values());
@@ -99,9 +122,7 @@ public final class Inventory {
     for (LogFile file : logs) {
       long lastIndex = runs.isEmpty() ? oldestBackupIndex : lastIndex();
       try (LogFile.Reader reader = file.open()) {
-        if (reader.header().epoch() != epoch) {
-          throw new DamagedLogException(file.path(), "it belongs to another epoch");
-        }
+        reader.checkEpoch(epoch);
         long previousIndex = reader.header().previousIndex();
         if (previousIndex > lastIndex) {
           String missing =

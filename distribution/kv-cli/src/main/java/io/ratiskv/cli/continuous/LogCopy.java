@@ -3,8 +3,11 @@ package io.ratiskv.cli.continuous;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.protocol.v1.ReadLogReply;
-import java.io.Closeable;
+import io.ratiskv.protocol.v1.ReadLogRequest;
+import io.ratiskv.statemachine.core.SnapshotSummary;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -13,25 +16,32 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The position of a continuous backup in the log. It merges the replies of all servers, and decides
  * when the entries that it needs are lost. Thread-safe.
  */
-final class LogCopy implements Closeable {
+final class LogCopy {
   /** How long to wait for a server that may still have the entries that others have purged. */
   private static final Duration GAP_DELAY = Duration.ofSeconds(15);
 
-  private final BackupDirectory directory;
-  private final LogWriter writer;
+  private final Path directory;
+  private final BackupClock clock;
   private final Consumer<String> warnings;
+  private final Confirmations confirmations;
 
   /** The servers that have purged the entry at {@link #nextIndex}. */
   private final Set<String> purged = new HashSet<>();
 
   private long purgedNanos;
-  private long copiedNanos = System.nanoTime();
+  private long copiedNanos;
+  private OptionalLong gapNanos = OptionalLong.empty();
   private OptionalLong epoch;
+  private KnownHistory history = KnownHistory.NONE;
+
+  /** Null while the copy is suspended, because the directory is not as it was left. */
+  private @Nullable LogWriter writer;
 
   /** The next entry to copy; 0 until a server has responded to a new backup. */
   private long nextIndex;
@@ -42,40 +52,106 @@ final class LogCopy implements Closeable {
   /** The last entry of the newest intact full backup; -1 if there is none. */
   private long backupIndex = -1;
 
-  private boolean isClosed;
+  /** Whether the last check of the directory could read it. */
+  private boolean isReadable = true;
 
-  /** Resumes where the directory ends. Reads the log after the newest full backup. */
-  LogCopy(BackupDirectory directory, Consumer<String> warnings) throws IOException {
-    this.directory = directory;
+  private boolean hasDiverged;
+
+  /**
+   * What the directory must have.
+   *
+   * @param lastIndex the last entry of its log; -1 if there is none
+   * @param backupIndex its newest full backup; -1 if there is none
+   */
+  record Position(long lastIndex, long backupIndex, boolean isRestorable) {}
+
+  /** Creates a suspended copy, which a {@link DirectoryWatch} resumes. */
+  LogCopy(BackupDirectory directory, BackupClock clock, Consumer<String> warnings)
+      throws IOException {
+    this.directory = directory.path();
+    this.clock = clock;
     this.warnings = warnings;
+    this.confirmations = new Confirmations(clock);
     this.epoch = directory.epoch();
-    this.writer = LogWriter.resume(directory, warnings);
-    CopiedEntry last = writer.last();
-    nextIndex = last == null ? 0 : last.index() + 1;
-    runStart = nextIndex;
-    List<FullBackup> backups = directory.backups();
-    if (!backups.isEmpty()) {
-      FullBackup newest = backups.get(backups.size() - 1);
-      backupIndex = newest.index();
-      nextIndex = last == null ? backupIndex + 1 : nextIndex;
-      runStart = reachesEnd(newest) ? Math.min(nextIndex, backupIndex + 1) : nextIndex;
+  }
+
+  /** Stops writing, and claims nothing, until {@link #resume} is called. */
+  synchronized void suspend() {
+    writer = null;
+  }
+
+  /**
+   * Continues where the directory ends.
+   *
+   * @param backup its newest full backup; null if it has none
+   * @param reach the last entry that this backup and the log after it restore
+   */
+  synchronized void resume(LogWriter resumed, @Nullable SnapshotSummary backup, long reach) {
+    boolean hadBackup = backupIndex >= 0;
+    CopiedEntry last = resumed.last();
+    writer = resumed;
+    history = backup == null ? history.with(resumed) : history.with(resumed).with(backup);
+    backupIndex = backup == null ? -1 : backup.index();
+    nextIndex = last == null ? backupIndex + 1 : last.index() + 1;
+    runStart = reach >= nextIndex - 1 ? Math.min(nextIndex, backupIndex + 1) : nextIndex;
+    copiedNanos = clock.nanos();
+    purged.clear();
+    if (backup == null ? hadBackup : runStart > backupIndex + 1) {
+      gapFound("the directory lacks files that its newest points need");
     }
   }
 
-  private boolean reachesEnd(FullBackup backup) throws IOException {
-    BackupDirectory now = BackupDirectory.list(directory.path());
-    Inventory inventory =
-        Inventory.of(now, List.of(backup), now.logsFrom(backup.index() + 1), null);
-    return inventory.ranges().stream().anyMatch(range -> range.last().index() >= nextIndex - 1);
+  /** Returns the position; null while the copy is suspended. */
+  synchronized @Nullable Position position() {
+    if (writer == null) {
+      return null;
+    }
+    CopiedEntry last = writer.last();
+    return new Position(last == null ? -1 : last.index(), backupIndex, isRestorable());
+  }
+
+  synchronized void setReadable(boolean readable) {
+    isReadable = readable;
   }
 
   synchronized long nextIndex() {
     return nextIndex;
   }
 
+  synchronized KnownHistory history() {
+    return history;
+  }
+
+  Confirmations confirmations() {
+    return confirmations;
+  }
+
   /** Returns whether a full backup and the log together restore everything that is copied. */
   synchronized boolean isRestorable() {
-    return backupIndex >= 0 && backupIndex + 1 >= runStart;
+    return writer != null
+        && !writer.endsInDamage()
+        && backupIndex >= 0
+        && backupIndex + 1 >= runStart;
+  }
+
+  /** Returns the last entry that the backup claims to restore; -1 if it claims none. */
+  synchronized long claimedIndex() {
+    long index = Math.max(backupIndex, nextIndex - 1);
+    return isReadable && !hasDiverged && isRestorable() && index >= history.index() ? index : -1;
+  }
+
+  /**
+   * Returns the next request.
+   *
+   * @param compares whether to ask for copied entries too, if the server's history needs them to be
+   *     recognized
+   */
+  synchronized ReadLogRequest request(boolean compares) {
+    return ReadLogRequest.newBuilder()
+        .setFirstIndex(compares ? Math.min(nextIndex, history.comparisonIndex()) : nextIndex)
+        .setRestorable(claimedIndex() >= 0)
+        .setGapAgeMillis(gapNanos.isEmpty() ? 0 : clock.since(gapNanos.getAsLong()).toMillis() + 1)
+        .build();
   }
 
   /**
@@ -83,17 +159,16 @@ final class LogCopy implements Closeable {
    * nothing is copied, so that pruning can free a full disk.
    */
   synchronized long leaderMillis() {
-    return writer.lastMillis() + Duration.ofNanos(System.nanoTime() - copiedNanos).toMillis();
+    return writer == null ? 0 : writer.lastMillis() + clock.since(copiedNanos).toMillis();
   }
 
   /** Records a new full backup, and begins a new log file. */
-  synchronized void backupWritten(long index) throws IOException {
-    backupIndex = index;
-    writer.close();
-  }
-
-  synchronized void backupIsCorrupt() {
-    backupIndex = -1;
+  synchronized void backupWritten(SnapshotSummary backup) {
+    backupIndex = backup.index();
+    history = history.with(backup);
+    if (writer != null) {
+      writer.close();
+    }
   }
 
   /** Returns whether an epoch is this backup's. A new backup adopts the first that it is given. */
@@ -112,38 +187,72 @@ final class LogCopy implements Closeable {
    * admitted}.
    *
    * @param servers the endpoints of all servers that are being asked
+   * @return false if the server is behind the backup, so that it could not be compared
    * @throws CommandException if the server's log contradicts the copy
    */
-  synchronized void add(String server, ReadLogReply reply, Collection<String> servers)
+  synchronized boolean add(String server, ReadLogReply reply, Collection<String> servers)
       throws IOException {
+    OptionalLong contradiction = history.contradiction(reply);
+    if (contradiction.isPresent()) {
+      throw diverged(
+          server + " has another entry " + contradiction.getAsLong() + " than " + directory);
+    }
+    if (history.isAheadOf(reply)) {
+      confirmations.behind(server, reply.getReady());
+      return false;
+    }
     long first = reply.getFirstIndex();
     if (nextIndex == 0) {
       nextIndex = first;
       runStart = first;
     }
-    if (isClosed || first > nextIndex) {
-      return;
+    if (writer != null && !hasDiverged && first <= nextIndex) {
+      if (!isPurged(reply)) {
+        confirmations.confirmed(server, reply.getAppliedIndex());
+        append(writer, reply);
+      } else if (first == nextIndex) {
+        addPurged(server, reply, servers);
+      }
     }
-    checkContinues(server, reply);
+    return true;
+  }
+
+  private void append(LogWriter log, ReadLogReply reply) throws IOException {
+    long first = reply.getFirstIndex();
     List<CopiedEntry> entries = new ArrayList<>();
     for (long index = nextIndex; index < first + reply.getEntriesCount(); index++) {
       ReadLogReply.Entry entry = reply.getEntries((int) (index - first));
       entries.add(new CopiedEntry(entry.getTerm(), index, entry.getData()));
     }
-    if (!entries.isEmpty()) {
-      long lastIndex = nextIndex + entries.size() - 1;
-      long version = lastIndex == reply.getAppliedIndex() ? reply.getAppliedVersion() : 0;
+    if (entries.isEmpty()) {
+      return;
+    }
+    long lastIndex = nextIndex + entries.size() - 1;
+    long version = lastIndex == reply.getAppliedIndex() ? reply.getAppliedVersion() : 0;
+    purged.clear();
+    try {
+      log.append(reply.getEpoch(), entries, version);
+    } catch (NoSuchFileException | DamagedLogException e) {
+      suspend();
+      return;
+    }
+    history = history.with(log);
+    nextIndex = lastIndex + 1;
+    copiedNanos = clock.nanos();
+  }
+
+  private void addPurged(String server, ReadLogReply reply, Collection<String> servers) {
+    purgedNanos = purged.isEmpty() ? clock.nanos() : purgedNanos;
+    purged.add(server);
+    boolean isLost = purged.containsAll(servers) && purged.containsAll(reply.getEndpointsList());
+    if (isLost || clock.hasPassed(GAP_DELAY, purgedNanos)) {
+      long index = backupIndex >= nextIndex ? backupIndex + 1 : reply.getAppliedIndex() + 1;
+      gapFound("the servers have purged the entries " + nextIndex + " to " + (index - 1));
+      nextIndex = index;
+      runStart = index;
       purged.clear();
-      writer.append(reply.getEpoch(), entries, version);
-      nextIndex = lastIndex + 1;
-      copiedNanos = System.nanoTime();
-    } else if (first == nextIndex && isPurged(reply)) {
-      purgedNanos = purged.isEmpty() ? System.nanoTime() : purgedNanos;
-      purged.add(server);
-      boolean isLost = purged.containsAll(servers) && purged.containsAll(reply.getEndpointsList());
-      if (isLost || System.nanoTime() - purgedNanos >= GAP_DELAY.toNanos()) {
-        skipTo(backupIndex >= nextIndex ? backupIndex + 1 : reply.getAppliedIndex() + 1);
-      }
+      // Nothing is left to compare.
+      confirmations.confirmed(server, reply.getAppliedIndex());
     }
   }
 
@@ -152,33 +261,21 @@ final class LogCopy implements Closeable {
     return reply.getEntriesCount() == 0 && reply.getAppliedIndex() >= reply.getFirstIndex();
   }
 
-  private void checkContinues(String server, ReadLogReply reply) {
-    CopiedEntry last = writer.last();
-    if (last != null
-        && reply.getFirstIndex() == last.index() + 1
-        && reply.hasPreviousChecksum()
-        && reply.getPreviousChecksum() != last.checksum()) {
-      throw new CommandException(
-          ExitCode.DATA_UNUSABLE,
-          ("%s has another entry %d than %s, so its data directory was probably restored from a"
-                  + " copy. Keep this directory, and start a continuous backup in a new one")
-              .formatted(server, last.index(), directory.path()));
-    }
-  }
-
-  private void skipTo(long index) {
+  /** Reports that some points cannot be restored. */
+  synchronized void gapFound(String cause) {
+    gapNanos = OptionalLong.of(clock.nanos());
     warnings.accept(
-        ("the log has a gap: the servers have purged the entries %d to %d. Earlier points stay"
-                + " restorable, and later ones are from the next full backup on")
-            .formatted(nextIndex, index - 1));
-    nextIndex = index;
-    runStart = index;
-    purged.clear();
+        "the log has a gap: "
+            + cause
+            + ". Points are restorable again from the next full backup on; 'kv offline inspect' lists the ranges");
   }
 
-  @Override
-  public synchronized void close() throws IOException {
-    isClosed = true;
-    writer.close();
+  /** Stops writing permanently, and returns the error with which the backup must end. */
+  synchronized CommandException diverged(String evidence) {
+    hasDiverged = true;
+    return new CommandException(
+        ExitCode.DATA_UNUSABLE,
+        evidence
+            + ", so the cluster was probably reset to an older copy of its disks. Keep this directory, which can restore the lost writes, and start a continuous backup in a new one");
   }
 }

@@ -65,9 +65,7 @@ final class LogCursor implements Closeable {
       closeFile();
       LogFile file = files.remove();
       reader = file.open();
-      if (reader.header().epoch() != epoch) {
-        throw new DamagedLogException(file.path(), "it belongs to another epoch");
-      }
+      reader.checkEpoch(epoch);
     }
     return reader == null ? null : reader.next();
   }

@@ -82,6 +82,13 @@ record LogFile(Path path, long firstIndex) {
       return header;
     }
 
+    /** Throws if the file belongs to another cluster. */
+    void checkEpoch(long epoch) throws DamagedLogException {
+      if (header.epoch() != epoch) {
+        throw new DamagedLogException(path, "it belongs to another epoch");
+      }
+    }
+
     /**
      * Reads and verifies the next record.
      *

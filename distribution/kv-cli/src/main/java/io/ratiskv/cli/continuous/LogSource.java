@@ -3,25 +3,24 @@ package io.ratiskv.cli.continuous;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.client.AccessDeniedException;
-import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.RefusedException;
+import io.ratiskv.client.WrongClusterException;
 import io.ratiskv.internal.AdminConnection;
-import io.ratiskv.internal.OperatorCalls;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.ReadLogReply;
-import io.ratiskv.protocol.v1.ReadLogRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Polls one server for log entries. Every server is polled, because that also keeps the hold on its
- * log, so a backup needs neither a leader nor a failover. One thread calls {@link #run}; the other
- * methods are thread-safe.
+ * log, so a backup needs neither a leader nor a failover. One thread calls {@link #poll} and {@link
+ * #close}; the other methods are thread-safe.
  */
 final class LogSource {
   private static final Duration INTERVAL = Duration.ofMillis(500);
@@ -43,8 +42,16 @@ final class LogSource {
    * @param problem empty while it is serving
    * @param failure the error of the last request, if it had one
    * @param members the members' endpoints, if the server is serving and ready
+   * @param askedNanos when the request was sent
+   * @param appliedIndex -1 unless the server is serving
    */
-  record Status(State state, String problem, @Nullable KvException failure, List<String> members) {}
+  record Status(
+      State state,
+      String problem,
+      @Nullable KvException failure,
+      List<String> members,
+      long askedNanos,
+      long appliedIndex) {}
 
   /**
    * What the sources of one backup share.
@@ -52,13 +59,22 @@ final class LogSource {
    * @param servers a live view of their endpoints
    */
   record Shared(
-      KvAdmin admin, LogCopy copy, Turn turn, Collection<String> servers, Consumer<String> notes) {}
+      Function<String, AdminConnection> connector,
+      LogCopy copy,
+      Turn turn,
+      BackupClock clock,
+      Collection<String> servers,
+      Consumer<String> notes) {}
 
   private final String endpoint;
   private final Shared shared;
-  private volatile Status status = new Status(State.NOT_ASKED, "", null, List.of());
+  private volatile Status status = new Status(State.NOT_ASKED, "", null, List.of(), 0, -1);
   private @Nullable AdminConnection connection;
   private boolean isDiskFailing;
+  private long askedNanos;
+
+  /** Whether the server behind this connection has been compared with the copied history. */
+  private boolean isCompared;
 
   LogSource(String endpoint, Shared shared) {
     this.endpoint = endpoint;
@@ -70,34 +86,22 @@ final class LogSource {
   }
 
   /**
-   * Polls until the thread is interrupted.
+   * Asks the server once, and returns how long to wait until the next time.
    *
    * @throws CommandException if the backup cannot continue
    */
-  void run() throws InterruptedException {
-    try {
-      while (true) {
-        Thread.sleep(poll().toMillis());
-      }
-    } finally {
-      disconnect();
-    }
-  }
-
-  /** Asks the server once, and returns how long to wait until the next time. */
-  private Duration poll() throws InterruptedException {
+  Duration poll() throws InterruptedException {
     // A server that has been failing does not take the turn from the others.
     long turn = status.state() == State.SERVING ? shared.turn().take() : -1;
+    askedNanos = shared.clock().nanos();
+    long askedIndex = shared.copy().nextIndex();
     try {
-      connection =
-          connection == null ? OperatorCalls.get().connect(shared.admin(), endpoint) : connection;
-      LogCopy copy = shared.copy();
-      ReadLogRequest request =
-          ReadLogRequest.newBuilder()
-              .setFirstIndex(copy.nextIndex())
-              .setRestorable(copy.isRestorable())
-              .build();
-      return accept(connection.call(AdminGrpc.getReadLogMethod(), request));
+      connection = connection == null ? shared.connector().apply(endpoint) : connection;
+      return accept(
+          connection.call(AdminGrpc.getReadLogMethod(), shared.copy().request(!isCompared)),
+          askedIndex);
+    } catch (WrongClusterException e) {
+      return failed(State.OTHER_CLUSTER, CommandException.reason(e), e);
     } catch (KvException e) {
       boolean isRejected = e instanceof RefusedException || e instanceof AccessDeniedException;
       return failed(isRejected ? State.REJECTED : State.UNAVAILABLE, CommandException.reason(e), e);
@@ -116,7 +120,7 @@ final class LogSource {
     }
   }
 
-  private Duration accept(ReadLogReply reply) throws IOException {
+  private Duration accept(ReadLogReply reply, long askedIndex) throws IOException {
     if (!shared.copy().admits(reply.getEpoch())) {
       return failed(
           State.OTHER_CLUSTER,
@@ -132,11 +136,27 @@ final class LogSource {
     }
     status =
         new Status(
-            State.SERVING, "", null, reply.getReady() ? reply.getEndpointsList() : List.of());
-    shared.copy().add(endpoint, reply, shared.servers());
+            State.SERVING,
+            "",
+            null,
+            reply.getReady() ? reply.getEndpointsList() : List.of(),
+            askedNanos,
+            reply.getAppliedIndex());
+    Duration duration = shared.clock().since(askedNanos);
+    boolean wasCompared = isCompared;
+    boolean isOvertaken = askedIndex < shared.copy().nextIndex();
+    boolean isCurrent = shared.copy().add(endpoint, reply, shared.servers());
+    isCompared |= isCurrent;
     isDiskFailing &= reply.getEntriesCount() == 0;
-    if (reply.getEntriesCount() > 0
-        && reply.getFirstIndex() + reply.getEntriesCount() <= reply.getAppliedIndex()) {
+    // A reply that another has overtaken shows a slow server, and not a slow link.
+    if (isCurrent && !isOvertaken && !LogCopy.isPurged(reply)) {
+      shared.turn().replied(reply.getSerializedSize(), duration);
+    }
+    long nextIndex = shared.copy().nextIndex();
+    boolean hasMore = reply.getEntriesCount() > 0 && nextIndex <= reply.getAppliedIndex();
+    boolean wasComparison = !wasCompared && reply.getFirstIndex() < askedIndex;
+    // A comparison does not tell the server how far the copy is.
+    if (isCurrent && (wasComparison || (hasMore && askedIndex < nextIndex))) {
       return Duration.ZERO;
     }
     if (!reply.getReady() || LogCopy.isPurged(reply)) {
@@ -151,12 +171,19 @@ final class LogSource {
     if (state != status.state() && !Thread.currentThread().isInterrupted()) {
       shared.notes().accept("warning: " + problem);
     }
-    status = new Status(state, problem, failure, List.of());
-    disconnect();
+    status = new Status(state, problem, failure, List.of(), askedNanos, -1);
+    close();
     return RETRY_DELAY;
   }
 
+  /** Closes the connection, and withdraws what the server has confirmed. */
+  void close() {
+    shared.copy().confirmations().forget(endpoint);
+    disconnect();
+  }
+
   private void disconnect() {
+    isCompared = false;
     if (connection != null) {
       connection.close();
       connection = null;
@@ -168,7 +195,10 @@ final class LogSource {
     return status.state() == State.OTHER_CLUSTER
         ? new CommandException(
             ExitCode.DATA_UNUSABLE,
-            status.problem() + ". Keep this directory, and give that cluster a new one")
+            status.problem()
+                + (status.failure() == null
+                    ? ". Keep this directory, and give that cluster a new one"
+                    : ""))
         : new CommandException(ExitCode.NOT_APPLIED, status.problem());
   }
 }

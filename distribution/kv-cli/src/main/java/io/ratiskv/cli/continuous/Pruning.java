@@ -1,10 +1,10 @@
 package io.ratiskv.cli.continuous;
 
-import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.cli.console.Count;
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
@@ -13,20 +13,22 @@ import java.util.function.Consumer;
 
 /** Deletes the oldest files of a continuous backup. Not thread-safe. */
 final class Pruning {
-  private final Consumer<String> warnings;
+  private final DirectoryWatch watch;
+  private final Consumer<String> notes;
 
   /** Remembered so that each is read and reported once. */
   private final Set<FullBackup> corrupt = new HashSet<>();
 
-  Pruning(Consumer<String> warnings) {
-    this.warnings = warnings;
+  Pruning(DirectoryWatch watch, Consumer<String> notes) {
+    this.watch = watch;
+    this.notes = notes;
   }
 
   /**
    * Deletes what precedes the newest intact full backup that was complete at a time. Every point
    * from that time on is restored from that backup or from a later one.
    */
-  void before(Instant oldestPoint, BackupDirectory directory) throws IOException {
+  void before(Instant oldestPoint, BackupDirectory directory, long epoch) throws IOException {
     List<FullBackup> backups = directory.backups();
     corrupt.retainAll(backups);
     int kept = 0;
@@ -34,33 +36,39 @@ final class Pruning {
     while (kept + 1 < backups.size() && !backups.get(kept + 1).time().isAfter(oldestPoint)) {
       kept++;
     }
-    while (kept > 0 && !isIntact(backups.get(kept))) {
+    while (kept > 0 && !isIntact(backups.get(kept), epoch)) {
       kept--;
     }
     if (kept == 0) {
       return;
     }
     // Backups go first, so that an interruption leaves none without its log.
-    for (FullBackup backup : backups.subList(0, kept)) {
-      Files.deleteIfExists(backup.path());
-    }
-    DurableFiles.forceDirectory(directory.path());
+    watch.delete(backups.subList(0, kept).stream().map(FullBackup::path).toList());
+    FullBackup oldest = backups.get(kept);
     // The backup's own last entry stays, because a search for a time needs the entry before it.
     List<LogFile> logs = directory.logs();
-    int needed = directory.logsFrom(backups.get(kept).index()).size();
-    for (LogFile log : logs.subList(0, logs.size() - needed)) {
-      Files.deleteIfExists(log.path());
-    }
+    int unneeded = logs.size() - directory.logsFrom(oldest.index()).size();
+    watch.delete(logs.subList(0, unneeded).stream().map(LogFile::path).toList());
+    List<Path> aside = directory.corruptBefore(oldest.index());
+    watch.delete(aside);
+    notes.accept(
+        "pruned %s and %s%s: the points before %s (%s) are no longer restorable"
+            .formatted(
+                Count.of(kept, "full backup"),
+                Count.of(unneeded, "log file"),
+                aside.isEmpty() ? "" : ", and " + Count.of(aside.size(), "corrupt file"),
+                oldest.time(),
+                oldest.path().getFileName()));
   }
 
   /** Verifies a backup, unless it is known to be corrupt. */
-  boolean isIntact(FullBackup backup) throws IOException {
+  private boolean isIntact(FullBackup backup, long epoch) throws IOException {
     try {
       if (!corrupt.contains(backup)) {
-        var unused = SnapshotReader.check(backup.path());
+        backup.checkIdentity(SnapshotReader.check(backup.path()), epoch);
       }
     } catch (CorruptSnapshotException e) {
-      warnings.accept(e.getMessage());
+      notes.accept("warning: " + e.getMessage());
       corrupt.add(backup);
     }
     return !corrupt.contains(backup);

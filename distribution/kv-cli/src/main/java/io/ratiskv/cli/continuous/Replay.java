@@ -34,11 +34,14 @@ public final class Replay implements Closeable {
   }
 
   private final BackupDirectory directory;
+  private final FullBackup backup;
   private final ReplayState state;
   private final LogCursor log;
   private final Limit limit;
 
-  private Replay(BackupDirectory directory, ReplayState state, LogCursor log, Limit limit) {
+  private Replay(
+      BackupDirectory directory, FullBackup backup, ReplayState state, LogCursor log, Limit limit) {
+    this.backup = backup;
     this.directory = directory;
     this.state = state;
     this.log = log;
@@ -105,7 +108,7 @@ public final class Replay implements Closeable {
             .sum();
     LongSteps.Step progress = steps.begin("replaying the log", bytes);
     LogCursor log = new LogCursor(files, state.state().clusterEpoch(), state.index() + 1, progress);
-    return new Replay(directory, state, log, limit);
+    return new Replay(directory, backup, state, log, limit);
   }
 
   private static void load(ReplayState state, FullBackup backup, BackupDirectory directory)
@@ -135,6 +138,7 @@ public final class Replay implements Closeable {
    */
   public Stop run() throws IOException {
     LastState last = new LastState();
+    long firstVersion = version();
     while (!limit.isReachedBy(state.index(), version())) {
       CopiedEntry entry = next();
       if (entry == null) {
@@ -144,9 +148,31 @@ public final class Replay implements Closeable {
       last.millis = entry.wallMillis();
       apply(entry, limit.version() == Long.MAX_VALUE ? EntryListener.NONE : last);
     }
-    return version() < limit.version() || last.stop == null
-        ? new Stop(state.view(), state.millis())
-        : last.stop;
+    Stop stop =
+        version() < limit.version() || last.stop == null
+            ? new Stop(state.view(), state.millis())
+            : last.stop;
+    return stop.millis() == 0 && stop.view().summary().version() == firstVersion
+        ? new Stop(stop.view(), backupMillis())
+        : stop;
+  }
+
+  /**
+   * Returns the time of the full backup's last entry if the log has it, and else that of its file.
+   */
+  private long backupMillis() throws IOException {
+    LongSteps.Step silent = new LongSteps(line -> {}).begin("", 0);
+    try (LogCursor cursor =
+        new LogCursor(
+            directory.logsFrom(backup.index()),
+            state.state().clusterEpoch(),
+            backup.index(),
+            silent)) {
+      CopiedEntry entry = cursor.next();
+      return entry == null || entry.wallMillis() == 0
+          ? backup.time().toEpochMilli()
+          : entry.wallMillis();
+    }
   }
 
   /** Keeps the last state before the limit's version, which can lie inside an entry. */

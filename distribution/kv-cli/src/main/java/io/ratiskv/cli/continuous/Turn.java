@@ -1,6 +1,8 @@
 package io.ratiskv.cli.continuous;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -8,8 +10,12 @@ import java.util.concurrent.TimeUnit;
  * expires, so a hung server cannot delay the others. Thread-safe.
  */
 final class Turn {
-  private static final Duration LIMIT = Duration.ofMillis(500);
+  private static final Duration MIN_LIMIT = Duration.ofMillis(500);
 
+  /** The duration of a smaller reply says little about the link. */
+  private static final int LARGE_REPLY_BYTES = 32 << 10;
+
+  private Duration limit = MIN_LIMIT;
   private long number;
   private long endNanos = System.nanoTime();
 
@@ -18,8 +24,18 @@ final class Turn {
     for (long left = endNanos - System.nanoTime(); left > 0; left = endNanos - System.nanoTime()) {
       TimeUnit.NANOSECONDS.timedWait(this, left);
     }
-    endNanos = System.nanoTime() + LIMIT.toNanos();
+    endNanos = System.nanoTime() + limit().toNanos();
     return ++number;
+  }
+
+  /** Gives the next turns time for a reply like this one, which a slow link needs. */
+  synchronized void replied(int bytes, Duration duration) {
+    Duration needed = bytes < LARGE_REPLY_BYTES ? MIN_LIMIT : duration.multipliedBy(2);
+    limit = Collections.max(List.of(MIN_LIMIT, needed));
+  }
+
+  synchronized Duration limit() {
+    return limit;
   }
 
   /** Ends a turn, unless it has expired. */

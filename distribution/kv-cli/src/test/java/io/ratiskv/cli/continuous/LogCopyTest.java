@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.cli.console.CommandException;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,12 +26,17 @@ class LogCopyTest {
 
   private final List<String> warnings = new ArrayList<>();
   private Recording cluster;
+  private BackupLock lock;
+  private LogCopy copy;
+  private DirectoryWatch watch;
 
   @TempDir Path directory;
 
   @BeforeEach
   void start() throws IOException {
     cluster = new Recording(directory);
+    lock = new BackupLock(directory);
+    lock.acquire();
     cluster.write(put("a", "1"), put("b", "2"));
     cluster.copies = false;
     cluster.write(put("c", "3"), put("d", "4"));
@@ -39,10 +45,13 @@ class LogCopyTest {
   @AfterEach
   void stop() throws IOException {
     cluster.close();
+    lock.close();
   }
 
-  private LogCopy resume() throws IOException {
-    return new LogCopy(BackupDirectory.list(directory), warnings::add);
+  private void resume() throws IOException {
+    BackupDirectory start = BackupDirectory.list(directory);
+    copy = new LogCopy(start, BackupClock.SYSTEM, warnings::add);
+    watch = new DirectoryWatch(start, lock, copy, BackupClock.SYSTEM, warnings::add);
   }
 
   @ParameterizedTest
@@ -52,10 +61,9 @@ class LogCopyTest {
     byte[] whole = Files.readAllBytes(file);
     Files.write(file, Arrays.copyOf(whole, Math.max(0, whole.length - lostBytes)));
 
-    try (LogCopy copy = resume()) {
-      copy.add("n1", cluster.reply(copy.nextIndex()), SERVERS);
-      assertThat(copy.isRestorable()).isTrue();
-    }
+    resume();
+    copy.add("n1", cluster.reply(copy.nextIndex()), SERVERS);
+    assertThat(copy.isRestorable()).isTrue();
 
     assertThat(cluster.export()).isEqualTo("a=1 b=2 c=3 d=4");
     assertThat(cluster.kv("offline verify").exitCode()).isZero();
@@ -63,13 +71,12 @@ class LogCopyTest {
 
   @Test
   void overlappingRepliesOfSeveralServersCopyEachEntryOnce() throws IOException {
-    try (LogCopy copy = resume()) {
-      var late = cluster.reply(4);
-      copy.add("n1", late.toBuilder().removeEntries(1).build(), SERVERS);
-      copy.add("n2", late, SERVERS);
-      copy.add("n1", late, SERVERS);
-      assertThat(copy.nextIndex()).isEqualTo(6);
-    }
+    resume();
+    var late = cluster.reply(4);
+    copy.add("n1", late.toBuilder().removeEntries(1).build(), SERVERS);
+    copy.add("n2", late, SERVERS);
+    copy.add("n1", late, SERVERS);
+    assertThat(copy.nextIndex()).isEqualTo(6);
 
     assertThat(cluster.kv("history").out()).hasLineCount(4);
     assertThat(warnings).isEmpty();
@@ -77,22 +84,19 @@ class LogCopyTest {
 
   @Test
   void aGapBeginsOnlyOnceEveryServerHasPurgedTheEntryAndLastsUntilAFullBackup() throws IOException {
-    try (LogCopy copy = resume()) {
-      copy.add("n1", cluster.purged(4), SERVERS);
-      assertThat(copy.nextIndex()).isEqualTo(4);
+    resume();
+    copy.add("n1", cluster.purged(4), SERVERS);
+    assertThat(copy.nextIndex()).isEqualTo(4);
 
-      copy.add("n2", cluster.purged(4), SERVERS);
-      assertThat(warnings).singleElement().asString().contains("gap", "entries 4 to 5");
-      cluster.write(put("e", "5"));
-      copy.add("n2", cluster.reply(copy.nextIndex()), SERVERS);
-      assertThat(copy.isRestorable()).isFalse();
-    }
-    try (LogCopy copy = resume()) {
-      assertThat(copy.isRestorable()).isFalse();
-      cluster.fullBackup();
-      copy.backupWritten(6);
-      assertThat(copy.isRestorable()).isTrue();
-    }
+    copy.add("n2", cluster.purged(4), SERVERS);
+    assertThat(warnings).singleElement().asString().contains("gap", "entries 4 to 5");
+    cluster.write(put("e", "5"));
+    copy.add("n2", cluster.reply(copy.nextIndex()), SERVERS);
+    assertThat(copy.isRestorable()).isFalse();
+    resume();
+    assertThat(copy.isRestorable()).isFalse();
+    copy.backupWritten(SnapshotReader.header(cluster.fullBackup()));
+    assertThat(copy.isRestorable()).isTrue();
 
     assertThat(cluster.export("--before", "3")).isEqualTo("a=1 b=2");
     assertThat(cluster.export()).isEqualTo("a=1 b=2 c=3 d=4 e=5");
@@ -100,24 +104,22 @@ class LogCopyTest {
 
   @Test
   void oneEndpointDoesNotBeginAGapWhileOtherMembersHaveNotBeenAsked() throws IOException {
-    try (LogCopy copy = resume()) {
-      var purged = cluster.purged(4).toBuilder().addAllEndpoints(SERVERS).build();
-      copy.add("balancer", purged, List.of("balancer"));
+    resume();
+    var purged = cluster.purged(4).toBuilder().addAllEndpoints(SERVERS).build();
+    copy.add("balancer", purged, List.of("balancer"));
 
-      assertThat(copy.nextIndex()).isEqualTo(4);
-    }
+    assertThat(copy.nextIndex()).isEqualTo(4);
   }
 
   @Test
   void aServerWithAnotherEpochOrAnotherPastIsNotCopied() throws IOException {
-    try (LogCopy copy = resume()) {
-      assertThat(copy.admits(Recording.EPOCH + 1)).isFalse();
-      var rewound = cluster.reply(4).toBuilder().setPreviousChecksum(7).build();
+    resume();
+    assertThat(copy.admits(Recording.EPOCH + 1)).isFalse();
+    var rewound = cluster.reply(4).toBuilder().setPreviousChecksum(7).build();
 
-      assertThatThrownBy(() -> copy.add("n1", rewound, SERVERS))
-          .isInstanceOf(CommandException.class)
-          .hasMessageContaining("another entry 3");
-    }
+    assertThatThrownBy(() -> copy.add("n1", rewound, SERVERS))
+        .isInstanceOf(CommandException.class)
+        .hasMessageContaining("another entry 3");
     assertThat(cluster.export()).isEqualTo("a=1 b=2");
   }
 
@@ -131,12 +133,14 @@ class LogCopyTest {
         backups.add(cluster.fullBackup());
       }
     }
+    resume();
     return backups;
   }
 
   private void prune(int oldestSecond) throws IOException {
     Instant oldest = Instant.ofEpochMilli(Recording.START).plusSeconds(oldestSecond);
-    new Pruning(warnings::add).before(oldest, BackupDirectory.list(directory));
+    new Pruning(watch, warnings::add)
+        .before(oldest, BackupDirectory.list(directory), Recording.EPOCH);
   }
 
   @Test
@@ -166,6 +170,6 @@ class LogCopyTest {
 
     assertThat(backups.get(0)).doesNotExist();
     assertThat(backups.get(1)).exists();
-    assertThat(warnings).singleElement().asString().contains(backups.get(2).toString());
+    assertThat(warnings).first().asString().contains(backups.get(2).toString());
   }
 }

@@ -52,7 +52,8 @@ final class Recording implements AutoCloseable {
   /** Opens the two sessions in one entry, and takes a full backup. */
   Recording(Path directory) throws IOException {
     this.directory = directory;
-    this.writer = LogWriter.resume(BackupDirectory.list(directory), warning -> {});
+    this.writer =
+        LogWriter.resume(BackupDirectory.list(directory), EPOCH, BackupClock.SYSTEM, warning -> {});
     entry(open(SHOP), open(BILLING));
     fullBackup();
   }
