@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class AutoRejoinIT extends RejoiningServers {
   @Test
   void eachServerRejoinsAfterLosingItsDisk() throws IOException {
-    startCluster(3);
+    startCluster(3, KvCluster.LARGE_INDEX);
     try (KvClient client = client()) {
       client.put("k", "v");
       for (Member lost : members) {

@@ -21,7 +21,9 @@ class BackupHoldIT {
   void aServerKeepsItsLogForABackupThatIsBehindAndPurgesWhatItHasCopied(Engines engine)
       throws Exception {
     KvCluster cluster =
-        KvCluster.of(1, new SnapshotPolicy(4 << 10, -1), 8 << 10).withEngines(engine);
+        KvCluster.of(1, new SnapshotPolicy(4 << 10, -1), 8 << 10)
+            .withEngines(engine)
+            .withLargeIndex();
     cluster.start();
     try {
       String server = cluster.endpoint(cluster.leader());

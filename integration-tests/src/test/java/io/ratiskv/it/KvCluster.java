@@ -53,6 +53,12 @@ public final class KvCluster
         TestExecutionExceptionHandler {
   public static final String NAME = "it";
 
+  /** The log index of a cluster that has run for years. It does not fit in 32 bits. */
+  static final long LARGE_INDEX = 5_000_000_000L;
+
+  /** Where the log of a test's cluster begins, unless the test chooses. */
+  static final long START_INDEX = Long.getLong("log.index", 0);
+
   private static final Logger LOG = LoggerFactory.getLogger(KvCluster.class);
 
   /** A leader steps down after a JVM pause longer than this; see {@link RaftSettings}. */
@@ -66,6 +72,7 @@ public final class KvCluster
   private Duration electionTimeout = ServerConfig.DEFAULT_ELECTION_TIMEOUT;
   private List<Duration> electionTimeouts = List.of();
   private Engines engines = Engines.MEMORY;
+  private long startIndex = START_INDEX;
   private boolean ratisReads;
   private boolean shared;
   private boolean keepsData;
@@ -104,6 +111,12 @@ public final class KvCluster
   /** Replaces the memory engine. Servers on RocksDB ignore the cluster's snapshot policy. */
   public KvCluster withEngines(Engines chosen) {
     engines = chosen;
+    return this;
+  }
+
+  /** Starts the servers from an empty snapshot at {@link #LARGE_INDEX}. */
+  KvCluster withLargeIndex() {
+    startIndex = LARGE_INDEX;
     return this;
   }
 
@@ -169,7 +182,7 @@ public final class KvCluster
       RaftServerConfigKeys.Read.setOption(
           properties, RaftServerConfigKeys.Read.Option.LINEARIZABLE);
     }
-    servers = MiniServers.start(size, snapshots, engines, properties, links);
+    servers = MiniServers.start(size, startIndex, snapshots, engines, properties, links);
     leader();
   }
 

@@ -9,15 +9,19 @@ import io.ratiskv.service.KvService;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.statemachine.DatabaseDirectory;
+import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.statemachine.StorageConfig.Engine;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -72,7 +76,12 @@ final class MiniServers {
   }
 
   static MiniServers start(
-      int size, SnapshotPolicy snapshots, Engines engines, RaftProperties properties, Links links)
+      int size,
+      long startIndex,
+      SnapshotPolicy snapshots,
+      Engines engines,
+      RaftProperties properties,
+      Links links)
       throws IOException {
     // Ratis records a failed bind for the whole JVM, and the cluster's shutdown would report it
     // even if an earlier test caused it on purpose.
@@ -84,12 +93,22 @@ final class MiniServers {
     }
     for (String id : servers.ids()) {
       servers.chooseEngine(id);
-      raft.launch(RaftPeerId.valueOf(id), true);
+      if (startIndex > 0) {
+        servers.writeEmptySnapshot(id, startIndex);
+      }
+      raft.launch(RaftPeerId.valueOf(id), startIndex == 0);
     }
     for (String id : servers.ids()) {
       servers.attach(id);
     }
     return servers;
+  }
+
+  private void writeEmptySnapshot(String id, long index) throws IOException {
+    Path directory = folder(id).toPath().resolve(raft.getGroupId().getUuid() + "/sm");
+    DurableFiles.write(
+        Files.createDirectories(directory).resolve(SnapshotFile.name(1, index)),
+        out -> SnapshotWriter.write(KvState.empty(0, FeatureLevel.NEWEST).view(1, index), out));
   }
 
   /** Sets the engine of the Raft server that is created next. */

@@ -6,11 +6,17 @@ import io.ratiskv.client.ClusterMembers;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
+import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.ratis.storage.NewCluster;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +51,21 @@ abstract class RejoiningServers extends JvmServers {
 
   /** Starts a new cluster with servers n1, n2 and so on. */
   void startCluster(int size) {
+    startCluster(size, KvCluster.START_INDEX);
+  }
+
+  /** Starts a cluster whose log begins after an index. */
+  void startCluster(int size, long index) {
     members = IntStream.rangeClosed(1, size).mapToObj(i -> member("n" + i)).toList();
+    if (index > 0) {
+      SnapshotSource empty =
+          SnapshotSource.of(KvState.empty(0, FeatureLevel.NEWEST).view(1, index));
+      try {
+        NewCluster.create(CLUSTER, RatisMapping.peers(members), empty, folder);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
     startAll(members);
   }
 

@@ -18,6 +18,7 @@ class SnapshotInstallIT {
   @RegisterExtension
   final KvCluster cluster =
       KvCluster.of(3, new SnapshotPolicy(32 << 10, SnapshotPolicy.NEVER), 8 << 10)
+          .withLargeIndex()
           .withEngines(Engines.MIXED);
 
   @Test
