@@ -37,8 +37,9 @@ public final class PastStates {
       paramLabel = "POINT",
       converter = Point.Converter.class,
       description =
-          "Use the state of a continuous backup just before this version, or before this time with"
-              + " an offset, such as 2026-05-04T14:03+02:00. Default: the end of its log.")
+          "Use the state of a continuous backup just before this version or time, such as"
+              + " 2026-05-04T14:03+02:00, @1777896180, or 10m for ten minutes ago. Default: the end"
+              + " of its log.")
   private @Nullable Point before;
 
   @Mixin private ReplayOptions replay = new ReplayOptions();

@@ -6,6 +6,8 @@ import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.Tls;
+import io.ratiskv.protocol.Pem;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,8 +51,14 @@ public final class ConnectionOptions {
     }
     for (Path file : Arrays.asList(tls.authorities(), tls.certificate(), tls.key())) {
       if (file != null && !Files.isReadable(file)) {
-        throw new CommandException(
-            ExitCode.USAGE, "TLS file " + file + " does not exist or is not readable");
+        try {
+          var unused = Pem.text(file);
+        } catch (IOException e) {
+          throw new CommandException(
+              ExitCode.USAGE,
+              "TLS file " + file + " does not exist or is not readable: " + e.getMessage(),
+              e);
+        }
       }
     }
     try {
