@@ -354,7 +354,7 @@ class ArchitectureTest {
           .haveNameNotMatching(".*\\.(DaemonThreads|TaskThread|TaskMonitor)")
           // These create shutdown hooks for offline commands.
           .and()
-          .haveNameNotMatching(".*\\.(FileOwnership|NewCluster)")
+          .haveNameNotMatching(".*\\.(FileOwnership|StagedDirectory)")
           .should()
           .callCodeUnitWhere(
               DescribedPredicate.describe(
