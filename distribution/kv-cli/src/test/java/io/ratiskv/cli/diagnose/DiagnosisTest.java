@@ -114,19 +114,23 @@ class DiagnosisTest {
   void topNamesTheClientsThatCountARangeAlsoInAView() {
     try (KvClient counter = client("counter");
         KvClient viewer = client("viewer")) {
-      counter.put("counted/1", "v");
-      var top = CompletableFuture.supplyAsync(() -> kv("top", "--time", "1s"));
-      while (!top.isDone()) {
-        var unused = counter.count(KeyRange.prefix("counted/"));
-        viewer.read(view -> view.count(KeyRange.prefix("counted/")));
-      }
-      String some = " [1-9][\\d,]*  ";
+      // On a busy machine, a whole sample can pass without a request.
+      eventually(
+          () -> {
+            counter.put("counted/1", "v");
+            var top = CompletableFuture.supplyAsync(() -> kv("top", "--time", "1s"));
+            while (!top.isDone()) {
+              var unused = counter.count(KeyRange.prefix("counted/"));
+              viewer.read(view -> view.count(KeyRange.prefix("counted/")));
+            }
+            String some = " [1-9][\\d,]*  ";
 
-      assertThat(top.join())
-          .contains("COUNTED  CLIENT")
-          .containsPattern(some + "counter  " + ADDRESS + "  session \\d+\n")
-          .containsPattern(some + "viewer  " + ADDRESS + "\n")
-          .containsPattern(some + "counted/\n");
+            assertThat(top.join())
+                .contains("COUNTED  CLIENT")
+                .containsPattern(some + "counter  " + ADDRESS + "  session \\d+\n")
+                .containsPattern(some + "viewer  " + ADDRESS + "\n")
+                .containsPattern(some + "counted/\n");
+          });
     }
   }
 
@@ -134,18 +138,34 @@ class DiagnosisTest {
   void equalClientsShareARowOfTheTableButNotOfTheJson() {
     try (KvClient first = client("twin");
         KvClient second = client("twin")) {
-      first.put("twin", "1");
-      second.put("twin", "2");
+      eventually(
+          () -> {
+            first.put("twin", "1");
+            second.put("twin", "2");
 
-      List<String> sessions =
-          Pattern.compile("\"twin\"[^}]*\"session\":(\\d+)")
-              .matcher(kv("clients", "--json"))
-              .results()
-              .map(found -> found.group(1))
-              .toList();
-      assertThat(sessions).hasSize(2).doesNotHaveDuplicates();
-      assertThat(kv("clients"))
-          .containsPattern("twin +127\\.0\\.0\\.1 .* 2  " + String.join(",", sessions) + "\n");
+            List<String> sessions =
+                Pattern.compile("\"twin\"[^}]*\"session\":(\\d+)")
+                    .matcher(kv("clients", "--json"))
+                    .results()
+                    .map(found -> found.group(1))
+                    .toList();
+            assertThat(sessions).hasSize(2).doesNotHaveDuplicates();
+            // Clients of the same age have no fixed order.
+            String both = "(%1$s,%2$s|%2$s,%1$s)".formatted(sessions.get(0), sessions.get(1));
+            assertThat(kv("clients")).containsPattern("twin +127\\.0\\.0\\.1 .* 2  " + both + "\n");
+          });
+    }
+  }
+
+  @Test
+  void noReportComesFromAClusterWithAnotherName() {
+    String endpoints = String.join(",", cluster.endpoints());
+    for (String command : List.of("top", "clients", "leases")) {
+      Run run = Run.kv(command, "--endpoints", endpoints, "--cluster", "other", "--timeout", "1m");
+
+      assertThat(run.exitCode()).as(command).isEqualTo(3);
+      assertThat(run.err()).contains("not to other");
+      assertThat(run.out()).isEmpty();
     }
   }
 

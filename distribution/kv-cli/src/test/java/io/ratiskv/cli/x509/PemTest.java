@@ -3,23 +3,26 @@ package io.ratiskv.cli.x509;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ratiskv.protocol.Pem;
-import java.io.File;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.interfaces.ECPrivateKey;
 import java.security.interfaces.RSAPrivateCrtKey;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -43,21 +46,55 @@ class PemTest {
     own.write(certificate, key);
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"joe.key", "joe.crt", ""})
-  void aFileOrDirectoryWithoutPermissionIsReportedAsSuch(String name) {
-    File locked = directory.resolve(name).toFile();
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void aFileOrDirectoryWithoutPermissionIsReportedAsSuch() throws Exception {
+    Path locked = Files.createDirectory(directory.resolve("locked"));
+    Path inside = Files.copy(key, locked.resolve("joe.key"));
+    Files.setPosixFilePermissions(key, Set.of());
+    Files.setPosixFilePermissions(locked, Set.of());
     try {
-      assumeTrue(
-          locked.setReadable(false, false)
-              && locked.setExecutable(false, false)
-              && !locked.canRead(),
-          "this user can read every file");
-
-      assertThatThrownBy(() -> Pem.identity(certificate, key))
-          .hasMessageContainingAll("cannot read " + locked, "permission denied");
+      assertThat(readWithoutPrivileges(key, inside))
+          .contains("cannot read " + key + ": permission denied")
+          .contains("cannot read " + inside + ": permission denied");
     } finally {
-      boolean unused = locked.setReadable(true) && locked.setExecutable(true);
+      Files.setPosixFilePermissions(locked, PosixFilePermissions.fromString("rwx------"));
+    }
+  }
+
+  /** Returns the output of a process to which permissions apply, even if this one is root. */
+  private String readWithoutPrivileges(Path first, Path second) throws IOException {
+    // The build's own directories may belong to another user.
+    for (Class<?> needed : List.of(Pem.class, PrintsErrors.class)) {
+      String name = needed.getName().replace('.', '/') + ".class";
+      Files.createDirectories(directory.resolve(name).getParent());
+      try (var bytes = needed.getResourceAsStream("/" + name)) {
+        Files.copy(bytes, directory.resolve(name));
+      }
+    }
+    List<String> command = new ArrayList<>();
+    if (Files.isReadable(first)) {
+      command.addAll(List.of("setpriv", "--bounding-set=-all", "--inh-caps=-all"));
+    }
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.addAll(
+        List.of("-cp", ".", PrintsErrors.class.getName(), first.toString(), second.toString()));
+    Process reader =
+        new ProcessBuilder(command).directory(directory.toFile()).redirectErrorStream(true).start();
+    return new String(reader.getInputStream().readAllBytes(), US_ASCII);
+  }
+
+  static final class PrintsErrors {
+    private PrintsErrors() {}
+
+    public static void main(String[] files) {
+      for (String file : files) {
+        try {
+          var unused = Pem.text(Path.of(file));
+        } catch (IOException e) {
+          System.out.println(e.getMessage());
+        }
+      }
     }
   }
 
