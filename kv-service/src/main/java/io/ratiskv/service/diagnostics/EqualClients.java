@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
  * The clients that share a row, because they differ only in their ports and sessions. An
  * application that opens many clients would otherwise have many rows, each too small to be listed.
  *
- * @param shared what the members have in common
+ * @param shared what the members have in common; unused if there is only one
  */
 record EqualClients(ClientInfo shared, List<Client> members) {
   private static final int MAX_SESSIONS = 3;
@@ -24,7 +24,9 @@ record EqualClients(ClientInfo shared, List<Client> members) {
   static List<EqualClients> rows(List<Client> clients, boolean grouped) {
     return grouped
         ? group(clients)
-        : clients.stream().map(each -> new EqualClients(each.info(), List.of(each))).toList();
+        : clients.stream()
+            .map(each -> new EqualClients(ClientInfo.getDefaultInstance(), List.of(each)))
+            .toList();
   }
 
   private static List<EqualClients> group(List<Client> clients) {
