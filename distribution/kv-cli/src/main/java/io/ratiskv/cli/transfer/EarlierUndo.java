@@ -118,9 +118,8 @@ final class EarlierUndo {
       }
     }
     recognize(commits.subList(0, genuine));
-    // One value, or a few deletions, are more likely the work of an application.
-    if (undone.cardinality() < FILE_ORDER_KEYS
-        && undone.stream().filter(plan::existed).count() < 2) {
+    // Only a shared version is evidence. A consumer also deletes keys in the order of the file.
+    if (undone.stream().filter(plan::existed).count() < 2) {
       undone.clear();
     }
   }

@@ -144,10 +144,21 @@ class UndoPassTest {
   void aConsumerOfALargeTransactionsJobsIsNotTakenForAnUndo() {
     damage.bad(keys("jobs/", 0, 600, "x"));
 
-    for (int consumed : new int[] {1, 251, 256, 502, 599}) {
+    for (int consumed : new int[] {1, 250, 251, 256, 500, 502, 599}) {
       damage.good(keys("jobs/", 0, consumed, NONE));
       assertRefused("jobs/");
     }
+  }
+
+  @Test
+  void aRoundNumberOfPaymentsThatWereAllConsumedIsNotRefunded() {
+    damage.good(Map.of("wallet", "500"));
+    Map<String, String> payments = keys("payments/", 0, 500, "1");
+    payments.put("wallet", "0");
+    damage.bad(payments);
+    damage.good(keys("payments/", 0, 500, NONE));
+
+    assertRefused("payments/");
   }
 
   @Test
