@@ -12,6 +12,7 @@ import io.ratiskv.protocol.v1.SetParameters;
 import io.ratiskv.statemachine.core.decode.EntryDecoder;
 import io.ratiskv.statemachine.core.decode.MalformedException;
 import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.Expiry;
 import io.ratiskv.statemachine.core.map.FrozenValues;
 import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.core.map.KeyWalk;
@@ -24,6 +25,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -309,6 +311,14 @@ public final class KvState {
   /** Returns the latest changes, up to {@link #version}. */
   public ChangeHistory history() {
     return store.history();
+  }
+
+  /**
+   * Sets the listener for each TTL or lease that a key gets, which {@link #history} omits. It is
+   * called on the applying thread, even if the operation is then rolled back, and must not throw.
+   */
+  public void onExpirySet(Consumer<Expiry> listener) {
+    store.onExpirySet(listener);
   }
 
   /** Returns a key's value; null if there is none. With a disk engine, prefer {@link #lookUp}. */

@@ -12,6 +12,7 @@ import io.ratiskv.statemachine.core.map.Values;
 import io.ratiskv.statemachine.core.watch.ChangeHistory;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,8 @@ public final class Store {
   private final Expiries expiries;
   private final ChangeHistory history;
   private final RetainedValues retained = new RetainedValues(this);
+
+  private Consumer<Expiry> expiryListener = expiry -> {};
 
   /** The undo log of the open transaction; null if there is none. */
   private @Nullable List<Change> changes;
@@ -127,8 +130,15 @@ public final class Store {
     if (old != null) {
       Value now = old.withExpiry(expiry);
       record(key, now, replace(key, now), 0);
+      if (expiry != null) {
+        expiryListener.accept(expiry);
+      }
     }
     return old != null;
+  }
+
+  void onExpirySet(Consumer<Expiry> listener) {
+    expiryListener = listener;
   }
 
   /** Deletes a key; returns whether it existed. */

@@ -70,7 +70,7 @@ public final class HistoryCommand implements Callable<Integer> {
       paramLabel = "WHO",
       description =
           "Only the changes of a principal, such as client/billing, or a session number,"
-              + " and the expiry of the values that they wrote.")
+              + " and the expiry of the values that they wrote, unless another client caused it.")
   private @Nullable String by;
 
   @Option(names = "--json", description = "Print JSON Lines, which 'kv undo' reads.")
@@ -111,6 +111,7 @@ public final class HistoryCommand implements Callable<Integer> {
                         until,
                         change -> print(change, author),
                         shell::note)
+                    .onExpirySet(author)
                     .run(replay.storage(), new LongSteps(shell::note)));
     shell.flush();
     if (printed == 0) {

@@ -7,7 +7,9 @@ import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Reply;
 import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.core.map.Expiry;
 import io.ratiskv.statemachine.core.map.KeyRange;
+import io.ratiskv.statemachine.core.map.Value;
 import io.ratiskv.statemachine.core.watch.ChangeHistory.Change;
 import io.ratiskv.statemachine.core.watch.WatchCursor;
 import io.ratiskv.statemachine.core.watch.WatchedRanges;
@@ -38,6 +40,13 @@ public final class History {
   /** An end that the log has not reached yet. It may do so while it is being replayed. */
   private final long endMillis;
 
+  private @Nullable ExpiryListener expiryListener;
+
+  /** Learns who gave a key its TTL or lease, after the changes of the same batch. */
+  public interface ExpiryListener {
+    void expirySet(Bytes key, long valueVersion, Origin origin);
+  }
+
   /**
    * Locates the points, which are both inclusive.
    *
@@ -66,6 +75,12 @@ public final class History {
     boolean isOpen = until == null || isAfterLog(directory, until.next());
     this.end = until == null || isOpen ? Limit.END : Limit.of(directory, until.next(), notes);
     this.endMillis = until != null && isOpen ? until.next().number() : Long.MAX_VALUE;
+  }
+
+  /** Sets a listener, which is also called before the first point; null for none. */
+  public History onExpirySet(@Nullable ExpiryListener newListener) {
+    expiryListener = newListener;
+    return this;
   }
 
   private static boolean isAfterLog(BackupDirectory directory, Point point) throws IOException {
@@ -145,6 +160,7 @@ public final class History {
     private final KvState state;
     private final WatchedRanges ranges;
     private final WatchCursor cursor;
+    private final List<Expiry> newExpiries = new ArrayList<>();
     private CopiedEntry entry;
     private @Nullable LogEntry parsed;
 
@@ -153,19 +169,32 @@ public final class History {
       this.entry = entry;
       this.ranges = state.history().watched();
       this.cursor = ranges.open(keys, true, WatchedRanges.NO_VERSION, Long.MAX_VALUE, () -> {});
+      if (expiryListener != null) {
+        state.onExpirySet(newExpiries::add);
+      }
     }
 
     @Override
     public void expired(KvState now) {
       if (hasChanges()) {
-        report("", 0);
+        report(origin("", 0));
       }
     }
 
     @Override
     public void replied(KvState now, int position, Reply reply) {
-      if (reply instanceof Reply.Applied applied && hasChanges()) {
-        report(parsed().getCommands(position).getPrincipal(), applied.session());
+      if (reply instanceof Reply.Applied applied && (hasChanges() || !newExpiries.isEmpty())) {
+        Origin origin = origin(parsed().getCommands(position).getPrincipal(), applied.session());
+        report(origin);
+        newExpiries.forEach(expiry -> reportIfInForce(expiry, origin));
+      }
+      newExpiries.clear();
+    }
+
+    private void reportIfInForce(Expiry expiry, Origin origin) {
+      Value value = keys.contains(expiry.key()) ? state.get(expiry.key()) : null;
+      if (expiryListener != null && value != null && expiry.equals(value.expiry())) {
+        expiryListener.expirySet(expiry.key(), value.version(), origin);
       }
     }
 
@@ -186,14 +215,12 @@ public final class History {
       }
     }
 
-    private void report(String principal, long session) {
-      Origin origin =
-          new Origin(
-              state.clusterEpoch(),
-              parsed().getWallMillis(),
-              state.timeMillis(),
-              principal,
-              session);
+    private Origin origin(String principal, long session) {
+      return new Origin(
+          state.clusterEpoch(), parsed().getWallMillis(), state.timeMillis(), principal, session);
+    }
+
+    private void report(Origin origin) {
       for (Change first = cursor.peek(); first != null; first = cursor.peek()) {
         long version = first.version();
         Map<Bytes, PastChange> byKey = takeVersion(version, origin);

@@ -96,6 +96,30 @@ class HistoryCommandTest {
   }
 
   @Test
+  void anExpiryBelongsToTheClientThatLastSetTheTtl() throws IOException {
+    Operation append = Recording.operation(Operation.Kind.APPEND, "appended").build();
+    cluster.entry(
+        cluster.batch(
+            BILLING,
+            transaction(put("own", "1"), put("revoked", "2"), put("appended", "3")),
+            put("shortened", "4", 60_000),
+            put("rewritten", "5")),
+        cluster.batch(
+            SHOP, expire("revoked"), expire("appended"), expire("shortened"), expire("rewritten")),
+        cluster.batch(BILLING, expire("own"), append, put("rewritten", "6", 1)));
+    cluster.write(put("later", "7"));
+
+    assertThat(cluster.kv("history", "--by", "client/billing").out().lines())
+        .filteredOn(line -> line.contains("expire"))
+        .map(line -> line.replaceAll(".*expire  (\\w+).*", "$1"))
+        .containsExactly("own", "rewritten");
+  }
+
+  private static Operation expire(String key) {
+    return Recording.operation(Operation.Kind.EXPIRE, key).setMillis(1).build();
+  }
+
+  @Test
   void aUnixTimeIsNoVersionButOtherNumbersBeyondTheEndAre() throws IOException {
     cluster.write(put("a", "1"), put("a", "2"));
 
