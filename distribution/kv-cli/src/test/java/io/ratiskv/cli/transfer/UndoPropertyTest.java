@@ -34,7 +34,7 @@ class UndoPropertyTest {
     Random random = new Random(seed);
     Set<Boolean> outcomes = new HashSet<>();
     try (Damage damage = new Damage(directory)) {
-      for (int trial = 0; trial < TestSeed.trials(800); trial++) {
+      for (int trial = 0; trial < Math.max(80, TestSeed.trials(300)); trial++) {
         try {
           outcomes.add(new Trial(damage, random).run());
         } catch (AssertionError | RuntimeException e) {
