@@ -3,6 +3,7 @@ package io.ratiskv.service.diagnostics;
 import io.ratiskv.protocol.v1.ClientGroup;
 import io.ratiskv.protocol.v1.ClientInfo;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,18 +31,17 @@ record EqualClients(ClientInfo shared, List<Client> members) {
   }
 
   private static List<EqualClients> group(List<Client> clients) {
-    Map<ClientInfo, List<Client>> byName = new LinkedHashMap<>();
-    for (Client client : clients) {
-      byName.computeIfAbsent(withoutPort(client.info()), unused -> new ArrayList<>()).add(client);
-    }
+    // Only the names are kept, because a sample may have tens of thousands.
+    Map<String, Integer> namesakes = new HashMap<>();
+    clients.forEach(client -> namesakes.merge(client.info().getName(), 1, Integer::sum));
     Map<ClientInfo, List<Client>> groups = new LinkedHashMap<>();
-    byName.forEach(
-        (info, members) -> {
-          // A script may start a process for each request.
-          boolean isGone = members.size() == 1 && !members.get(0).isConnected();
-          ClientInfo shared = isGone ? withoutProcessId(info) : info;
-          groups.computeIfAbsent(shared, unused -> new ArrayList<>()).addAll(members);
-        });
+    for (Client client : clients) {
+      ClientInfo info = withoutPort(client.info());
+      // A script may start a process for each request.
+      boolean isGone = namesakes.getOrDefault(info.getName(), 0) == 1 && !client.isConnected();
+      ClientInfo shared = isGone ? withoutProcessId(info) : info;
+      groups.computeIfAbsent(shared, unused -> new ArrayList<>(1)).add(client);
+    }
     return groups.entrySet().stream()
         .map(group -> new EqualClients(group.getKey(), group.getValue()))
         .toList();
