@@ -201,6 +201,33 @@ class ProcessCopiesTest {
   }
 
   @Test
+  void theNextInvocationSendsSeveralBatches() {
+    pause();
+    KvFuture<PutResult> first = client.put("k", "1".repeat(700_000));
+    stream.takeOpen();
+    KvFuture<PutResult> second = client.put("k", "2".repeat(700_000));
+    pause();
+    stream.reply(Messages.opened(nonce, 9));
+
+    assertAppliedAs(first, 9, 2);
+    assertAppliedAs(second, 9, 3);
+  }
+
+  @Test
+  void aCopyThatHasDroppedABatchDoesNotGiveItsNumberToTheNextOne() {
+    pause();
+    KvFuture<PutResult> dropped = client.put("k", "1".repeat(700_000));
+    KvFuture<PutResult> equal = client.put("k", "1".repeat(700_000));
+    stream.takeOpen();
+    pause();
+    dropped.cancel(false);
+    stream.reply(Messages.opened(nonce, 9));
+
+    assertThat(open(10)).isNotEqualTo(nonce);
+    assertAppliedAs(equal, 10, 1);
+  }
+
+  @Test
   void theSequenceNumberOfAWriteThatOnlyThisCopyHasDroppedIsNeverReused() {
     pause();
     KvFuture<PutResult> dropped = client.put("k", "equal");

@@ -73,7 +73,17 @@ final class CallQueue<C extends PendingCall<?>> {
 
   /** Returns whether the waiting calls fill a batch. */
   boolean isFull() {
-    return operations >= Limits.MAX_BATCH_OPERATIONS || bytes >= Limits.MAX_BATCH_BYTES;
+    return fills(1);
+  }
+
+  /** Returns whether the waiting calls fill all batches that a session may have in flight. */
+  boolean fillsWindow() {
+    return fills(Limits.SESSION_WINDOW);
+  }
+
+  private boolean fills(long batches) {
+    return operations >= batches * Limits.MAX_BATCH_OPERATIONS
+        || bytes >= batches * Limits.MAX_BATCH_BYTES;
   }
 
   /** Returns whether a call with this ticket or an earlier one is still waiting. */
@@ -112,10 +122,10 @@ final class CallQueue<C extends PendingCall<?>> {
     return calls.remove();
   }
 
-  /** Returns a new queue with the leading calls, up to the one that fills a batch. */
+  /** Returns a new queue with the leading calls, up to the one that fills the window. */
   CallQueue<C> copyOfHead() {
     CallQueue<C> head = new CallQueue<>();
-    for (var each = calls.iterator(); each.hasNext() && !head.isFull(); ) {
+    for (var each = calls.iterator(); each.hasNext() && !head.fillsWindow(); ) {
       head.add(each.next());
     }
     return head;

@@ -102,7 +102,7 @@ final class Writes {
 
   void add(PendingWrite write) {
     CallQueue<PendingWrite> early = session.beforePause;
-    if (early != null && !early.isFull() && !session.nonce.hasPausedSinceSend()) {
+    if (early != null && !early.fillsWindow() && !session.nonce.hasPausedSinceSend()) {
       early.add(write);
     }
     if (write.isUrgent()) {
@@ -165,7 +165,9 @@ final class Writes {
     CallQueue<PendingWrite> early = session.beforePause;
     if (early != null && session.isOpenAnswered) {
       session.beforePause = null;
-      if (!early.isEmpty() && !session.nonce.isExclusive() && !session.nonce.mayBeShared()) {
+      // The number of batches must not depend on the free sequence numbers, which differ by copy.
+      int batches = session.nonce.isExclusive() ? 0 : Limits.SESSION_WINDOW;
+      for (int i = 0; i < batches && !early.isEmpty() && !session.nonce.mayBeShared(); i++) {
         numberDespitePause(early.take(write -> true, now), to, deadlineNanos, now);
       }
     }
