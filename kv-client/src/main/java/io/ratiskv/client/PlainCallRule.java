@@ -6,7 +6,7 @@ import io.ratiskv.protocol.v1.Transaction;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -18,12 +18,19 @@ import org.jspecify.annotations.Nullable;
 final class PlainCallRule {
   private static final ClientLog LOG = ClientLog.of(Tx.class);
 
-  /** The flag lives in the function's class, so it keeps no class loader alive. */
-  private static final ClassValue<AtomicBoolean> HAS_WARNED =
+  private static final int MAX_WARNINGS_PER_CLASS = 1_000;
+  private static final List<String> LIBRARIES =
+      List.of(Tx.class.getPackageName() + ".", "java.", "jdk.");
+
+  /**
+   * The {@linkplain #callPath call paths} that were logged. They live in the function's class and
+   * consist of JDK types, so they keep no class loader alive.
+   */
+  private static final ClassValue<Set<Integer>> WARNED =
       new ClassValue<>() {
         @Override
-        protected AtomicBoolean computeValue(Class<?> function) {
-          return new AtomicBoolean();
+        protected Set<Integer> computeValue(Class<?> function) {
+          return ConcurrentHashMap.newKeySet();
         }
       };
 
@@ -38,6 +45,7 @@ final class PlainCallRule {
   private @Nullable PlainReads plainReads;
 
   private boolean isOutside;
+  private boolean hasViolation;
 
   PlainCallRule(ReadSet reads, Class<?> function, boolean isStrict) {
     this.reads = reads;
@@ -145,11 +153,33 @@ final class PlainCallRule {
     if (isStrict) {
       throw tx.fail(new IllegalStateException(message));
     }
-    if (!HAS_WARNED.get(function).getAndSet(true)) {
+    if (hasViolation) {
+      return;
+    }
+    hasViolation = true;
+    Set<Integer> warned = WARNED.get(function);
+    if (warned.size() < MAX_WARNINGS_PER_CLASS && warned.add(callPath())) {
       LOG.warn(
           "{}. This is logged once for each function",
           message,
           new IllegalStateException("a plain call in the function of transact"));
     }
+  }
+
+  /**
+   * Returns a hash of the application's methods that are running inside the attempt. The function's
+   * class is not enough, because an application may pass all its functions through one wrapper.
+   */
+  private static int callPath() {
+    return StackWalker.getInstance()
+        .walk(
+            frames ->
+                frames
+                    .map(frame -> frame.getClassName() + "." + frame.getMethodName())
+                    .takeWhile(method -> !method.equals(TxRunner.class.getName() + ".transact"))
+                    .filter(method -> LIBRARIES.stream().noneMatch(method::startsWith))
+                    .distinct()
+                    .toList()
+                    .hashCode());
   }
 }

@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A call on the client or a {@link KvMap} inside the function is a <i>plain call</i>. It is not
  * part of the transaction. <b>In one attempt, a plain call must not write what the transaction has
  * read, and the transaction must not overwrite or delete a key that only a plain call has read.</b>
- * A violation logs a warning, once for each lambda expression or class that is passed to {@code
- * transact}. With {@link KvClientBuilder#strictTransactions}, it throws instead. {@link
+ * A violation logs a warning, once for each function and chain of methods through which it reaches
+ * its first violation. With {@link KvClientBuilder#strictTransactions}, it throws instead. {@link
  * #outside(Supplier)} marks the plain calls that are intended.
  *
  * <ul>
