@@ -188,8 +188,7 @@ final class CheckedFiles {
         || (newest == null ? -1 : newest.index()) != position.backupIndex()) {
       return false;
     }
-    return !position.isRestorable()
-        || ((last == null || last.state() != State.DAMAGED)
-            && reach(scanned, position.backupIndex()) >= position.lastIndex());
+    return (last == null || last.state() != State.DAMAGED || position.endsInDamage())
+        && reach(scanned, position.runStart() - 1) >= position.lastIndex();
   }
 }

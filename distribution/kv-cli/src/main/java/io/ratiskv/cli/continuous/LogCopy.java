@@ -62,8 +62,10 @@ final class LogCopy {
    *
    * @param lastIndex the last entry of its log; -1 if there is none
    * @param backupIndex its newest full backup; -1 if there is none
+   * @param runStart the entry from which the log must be complete, for this full backup or the next
+   * @param endsInDamage whether a corrupt end of the log is already known
    */
-  record Position(long lastIndex, long backupIndex, boolean isRestorable) {}
+  record Position(long lastIndex, long backupIndex, long runStart, boolean endsInDamage) {}
 
   /** Creates a suspended copy, which a {@link DirectoryWatch} resumes. */
   LogCopy(BackupDirectory directory, BackupClock clock, Consumer<String> warnings)
@@ -107,7 +109,11 @@ final class LogCopy {
       return null;
     }
     CopiedEntry last = writer.last();
-    return new Position(last == null ? -1 : last.index(), backupIndex, isRestorable());
+    return new Position(
+        last == null ? -1 : last.index(),
+        backupIndex,
+        Math.max(runStart, backupIndex + 1),
+        writer.endsInDamage());
   }
 
   synchronized void setReadable(boolean readable) {

@@ -40,7 +40,8 @@ class BackupPropertyTest {
         cluster = started.cluster;
         runWeeks();
       } catch (AssertionError | IOException | RuntimeException e) {
-        throw new AssertionError("seed " + seed + ": " + e, e);
+        throw new AssertionError(
+            "seed " + seed + ": " + e + (backup == null ? "" : ", after " + backup.notes), e);
       }
     }
   }

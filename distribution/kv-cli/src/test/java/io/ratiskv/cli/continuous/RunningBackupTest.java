@@ -237,6 +237,25 @@ class RunningBackupTest {
     assertThat(verify().out()).contains("no full backup follows").doesNotContain("whole");
   }
 
+  @Test
+  void damageIsAlsoNoticedWhileTheBackupWaitsForAFullBackup() throws Exception {
+    backup.download =
+        file -> {
+          throw new IOException("no space");
+        };
+    cluster.write(3);
+    cluster.purgedIndex = cluster.index();
+    backup.run(5);
+    Path file = log(1);
+    FileDamage.EXTENDED.apply(file);
+    backup.run(15);
+    assertThat(backup.notes).anyMatch(note -> note.contains(file + " is corrupt"));
+
+    backup.download = cluster::backUp;
+    backup.run(60);
+    backup.assertIsCurrent();
+  }
+
   @ParameterizedTest
   @EnumSource
   void theNewestLogFileAndFullBackupAreRecoveredWithoutAGap(FileDamage damage) throws Exception {
