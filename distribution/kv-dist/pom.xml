@@ -245,6 +245,7 @@
                 <data>
                   <type>directory</type>
                   <src>${project.basedir}/src/main/deb/etc</src>
+                  <includes>logback.xml</includes>
                   <conffile>true</conffile>
                   <mapper>
                     <type>perm</type>
@@ -256,10 +257,18 @@
                   <type>file</type>
                   <src>${maven.multiModuleProjectDirectory}/distribution/config/one.properties</src>
                   <dst>kv.properties</dst>
-                  <conffile>true</conffile>
                   <mapper>
                     <type>perm</type>
-                    <prefix>/etc/ratis-kv</prefix>
+                    <prefix>/usr/share/ratis-kv/defaults</prefix>
+                    <filemode>644</filemode>
+                  </mapper>
+                </data>
+                <data>
+                  <type>file</type>
+                  <src>${project.basedir}/src/main/deb/etc/server.env</src>
+                  <mapper>
+                    <type>perm</type>
+                    <prefix>/usr/share/ratis-kv/defaults</prefix>
                     <filemode>644</filemode>
                   </mapper>
                 </data>

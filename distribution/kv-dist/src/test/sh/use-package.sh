@@ -77,8 +77,21 @@ verify_unit() {
   done
 }
 
+# Upgrades from a package in which the edited files were conffiles with other defaults. A question makes dpkg fail.
+upgrade_deb() {
+  local old=$root/old
+  mkdir -p -m 755 "$old/DEBIAN" "$old/etc/ratis-kv"
+  dpkg --field "$package" | sed 's/^Version: .*/Version: 0.0.1/' > "$old/DEBIAN/control"
+  printf '%s\n' /etc/ratis-kv/{kv.properties,server.env} > "$old/DEBIAN/conffiles"
+  touch "$old"/etc/ratis-kv/{kv.properties,server.env}
+  dpkg --build "$old"
+  to_root --install "$old.deb"
+  echo edited | tee "$root"/etc/ratis-kv/{kv.properties,server.env}
+  to_root --install "$package" < /dev/null
+  [ "$(cat "$root"/etc/ratis-kv/{kv.properties,server.env})" = $'edited\nedited' ] || fail "an upgrade changed the settings"
+}
+
 remove_deb() {
-  echo "# by an operator" >> "$root/etc/ratis-kv/server.env"
   to_root --remove ratis-kv
   [ ! -e "$kv" ] || fail "kv is still there"
   [ ! -e "$home" ] || fail "there are still: $(find "$home")"
@@ -142,5 +155,7 @@ install_deb
 [ "$(find "$home/cache/" -name '*.jsa' -size +1M | wc -l)" -eq 2 ] || fail "not two archives of classes"
 use
 echo "kv --version takes $(time_of "$kv" --version) ms"
+remove_deb
+upgrade_deb
 remove_deb
 echo "all well"
