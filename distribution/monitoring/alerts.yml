@@ -14,6 +14,24 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} is not responding"
+      - alert: RatisKvMemberMissing
+        # A pod that leaves service discovery has no "up" series. The delay covers its replacement.
+        expr: >-
+          max by (job) (ratiskv_members and on (job, instance) ratiskv_role{role="leader"} == 1)
+          - count by (job) (up) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.job }}: Prometheus has no target for {{ $value }} of the members"
+      - alert: RatisKvClusterMissing
+        # Remembers each cluster for a day. After that, it fires only if Prometheus sees no cluster at all.
+        expr: >-
+          (count by (job) (count_over_time(ratiskv_ready[1d])) unless on (job) ratiskv_ready)
+          or absent_over_time(ratiskv_ready[1d])
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: '{{ or $labels.job "Ratis KV" }}: no server reports metrics'
       - alert: RatisKvNotReady
         expr: ratiskv_ready == 0
         for: 2m
@@ -33,7 +51,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is {{ $value }} log entries behind"
       - alert: RatisKvElections
-        expr: increase(ratiskv_term[15m]) > 5
+        # A rejoining server reports term 0 until it hears from the leader.
+        expr: ratiskv_term - min_over_time((ratiskv_term > 0)[15m:15s]) > 5
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.instance }}: frequent leader elections"
@@ -95,12 +114,26 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: no backup in the last 26 hours"
       - alert: RatisKvContinuousBackupBehind
-        # Silent in a cluster without a continuous backup. A server keeps its last timestamp until it restarts.
+        # Silent in a cluster without a continuous backup. The range covers servers that report 0 again.
         expr: time() - (max by (job) (max_over_time(ratiskv_continuous_backup_timestamp_seconds[25h])) > 0) > 300
         for: 1m
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.job }}: the continuous backup is over five minutes behind"
+      - alert: RatisKvContinuousBackupGap
+        expr: time() - (max by (job) (max_over_time(ratiskv_continuous_backup_gap_timestamp_seconds[25h])) > 0) < 24 * 3600
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.job }}: the continuous backup has a gap, and cannot restore the points in it"
+      - alert: RatisKvContinuousBackupUnusable
+        # Raise the delay if a full backup takes longer.
+        expr: >-
+          max by (job) (ratiskv_continuous_backup_timestamp_seconds) == 0
+          and time() - (max by (job) (ratiskv_continuous_backup_request_timestamp_seconds) > 0) < 24 * 3600
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.job }}: the continuous backup has no usable full backup"
       - alert: RatisKvSnapshotsFail
         expr: increase(ratiskv_snapshots_total{outcome="failed"}[1h]) > 0
         labels: {severity: ticket}

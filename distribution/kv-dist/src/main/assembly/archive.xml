@@ -67,6 +67,9 @@
     <fileSet>
       <directory>${maven.multiModuleProjectDirectory}/distribution/monitoring</directory>
       <outputDirectory>monitoring</outputDirectory>
+      <excludes>
+        <exclude>tests/**</exclude>
+      </excludes>
       <fileMode>0644</fileMode>
     </fileSet>
     <fileSet>
