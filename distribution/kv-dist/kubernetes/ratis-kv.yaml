@@ -91,6 +91,8 @@ spec:
             - {name: KV_DATA, value: /data/$(POD_NAME)}
             # A server whose volume is empty or corrupt rejoins automatically.
             - {name: KV_AUTO_REJOIN, value: "true"}
+            # kubectl port-forward connects to the pod's loopback address.
+            - {name: KV_LISTEN_CLIENT, value: "0.0.0.0:7001"}
             - {name: KV_HTTP, value: "0.0.0.0:7201"}
             - {name: KV_TLS_CERT, value: /tls/peer-$(POD_NAME).crt}
             - {name: KV_TLS_KEY, value: /tls/peer-$(POD_NAME).key}

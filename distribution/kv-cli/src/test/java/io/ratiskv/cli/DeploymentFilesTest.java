@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks the Kubernetes and Compose files statically, because tests cannot run containers. */
+/** Checks the text of the deployment files. {@code distribution/rehearsal} runs the manifests. */
 class DeploymentFilesTest {
   /** Matches a {@code KV_} environment variable, or a line of a settings file. */
   private static final Pattern SETTING = Pattern.compile("\\bKV_([A-Z_]+)|(?m)^ +([a-z-]+) = ");
@@ -89,6 +89,11 @@ class DeploymentFilesTest {
             "allowPrivilegeEscalation: false",
             "capabilities: {drop: [ALL]}")
         .noneMatch(FORBIDDEN.asPredicate());
+  }
+
+  @Test
+  void theServersOfTheManifestAlsoListenWhereAPortForwardConnects() throws IOException {
+    assertThat(manifest()).contains("- {name: KV_LISTEN_CLIENT, value: \"0.0.0.0:7001\"}");
   }
 
   private static List<String> manifest() throws IOException {

@@ -1,0 +1,74 @@
+# shellcheck shell=bash source-path=SCRIPTDIR/..
+#
+# Follows docs/debian-package.md with one server.
+
+source "${0%/*}/../common.sh"
+export KV_CONFIG=/work/admin.properties
+
+# Sets up the installed package, and edits every file in /etc/ratis-kv.
+set_up() {
+  if [[ ! -d certificates ]]; then
+    KV_CONFIG=/dev/null kv shell <<< $'certificate peer n1 localhost 127.0.0.1\ncertificate admin alice\ncertificate admin backup'
+  fi
+  echo '<!-- edited -->' >> /etc/ratis-kv/logback.xml
+  follow debian-package 'Setting up a server'
+  kv put greeting hello --timeout 2m
+}
+
+purge() {
+  follow debian-package 'Removing the package'
+  fails inactive systemctl is-active ratis-kv ratis-kv-backup
+  [[ ! -e /usr/share/ratis-kv && ! -e /var/cache/ratis-kv && -d /var/lib/ratis-kv/raft ]]
+  prints '^$' find /etc/ratis-kv -maxdepth 1 -type f ! -name 'backup.*'
+  rm -r /etc/ratis-kv /var/lib/ratis-kv
+}
+
+printf '%s\n' endpoints=127.0.0.1:7001 tls-ca=certificates/ca.crt \
+  tls-cert=certificates/admin-alice.crt tls-key=certificates/admin-alice.key > admin.properties
+
+: 'An upgrade asks nothing, keeps the edited files, and leaves the server running.'
+for release in /tools/release-*/*.deb; do
+  apt-get install -y "$release"
+  set_up
+  find /etc/ratis-kv -type f -exec sha256sum {} + > edited
+  pid=$(systemctl show -P MainPID ratis-kv)
+  apt-get install -y --reinstall "$packages"/*.deb
+  sha256sum --check edited
+  prints "^$pid$" systemctl show -P MainPID ratis-kv
+  systemctl restart ratis-kv
+  prints '^hello$' kv get greeting --timeout 2m
+  purge
+done
+
+: 'A new installation starts nothing. RocksDB works within the restrictions of the unit.'
+apt-get install -y "$packages"/*.deb
+fails inactive systemctl is-active ratis-kv ratis-kv-backup
+printf '%s\n' KV_ENGINE=rocksdb KV_HTTP=127.0.0.1:7201 >> /etc/ratis-kv/server.env
+set_up
+
+: 'The certificate for a browser opens the status page.'
+eval "$(block security 'Certificates for browsers') -passout pass:secret"
+curl -fsS -o page.html --cacert certificates/ca.crt --cert-type P12 --cert alice.p12:secret https://localhost:7201/
+
+: 'A restore has what the backup had, and the backup continues in a new directory.'
+follow debian-package 'Continuous backup'
+eventually compgen -G '/var/lib/ratis-kv-backup/backup-*'
+kv put greeting saved
+eventually prints saved kv export greeting --backup /var/lib/ratis-kv-backup
+systemctl stop ratis-kv-backup
+prints success systemctl show -P Result ratis-kv-backup
+kv put greeting lost
+for n in 1 2 3 4; do follow debian-package 'Restoring a backup' "$n"; done
+prints '^saved$' kv get greeting --timeout 2m
+compgen -G '/var/lib/ratis-kv-old-*/raft'
+kv put greeting continued
+eventually prints continued kv export greeting --backup "$(cut -d = -f 2 /etc/ratis-kv/backup.env)"
+prints saved kv export greeting --backup /var/lib/ratis-kv-backup
+
+: 'A key that the service cannot read is reported as such.'
+chown root /etc/ratis-kv/tls/server.key
+systemctl restart ratis-kv
+eventually prints 'server.key.*[Pp]ermission' journalctl -u ratis-kv -n 10
+
+purge
+passed
