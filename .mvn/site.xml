@@ -39,7 +39,9 @@
     </menu>
     <menu name="Operating">
       <item name="Operations" href="docs/operations.html"/>
+      <item name="Debian package" href="docs/debian-package.html"/>
       <item name="Continuous backup" href="docs/continuous-backup.html"/>
+      <item name="Off-site backups" href="docs/off-site-backup.html"/>
       <item name="Disaster recovery" href="docs/disaster-recovery.html"/>
       <item name="Storage engines" href="docs/storage.html"/>
       <item name="Command reference" href="docs/reference/commands.html"/>
