@@ -78,7 +78,7 @@ class ArchitectureTest {
           .add("ratis", "statemachine")
           .add("rocksdb", "statemachine")
           // Three packages of kv-client.
-          .add("internal")
+          .add("internal", "protocol")
           .add("client", "protocol", "internal")
           .add("json", "client")
           .add("service", "ratis", "client")
@@ -355,6 +355,9 @@ class ArchitectureTest {
           // These create shutdown hooks for offline commands.
           .and()
           .haveNameNotMatching(".*\\.(FileOwnership|StagedDirectory)")
+          // It replaces Ratis's own timers, and reports a failure as they do.
+          .and()
+          .doNotHaveSimpleName("SurvivingTimer")
           .should()
           .callCodeUnitWhere(
               DescribedPredicate.describe(
