@@ -33,7 +33,8 @@ groups:
         annotations:
           summary: '{{ or $labels.job "Ratis KV" }}: no server reports metrics'
       - alert: RatisKvNotReady
-        expr: ratiskv_ready == 0
+        # A joining or rejoining server has 30 minutes to catch up.
+        expr: ratiskv_ready == 0 unless (ratiskv_member == 0 unless ratiskv_member offset 30m == 0)
         for: 2m
         labels: {severity: page}
         annotations:
@@ -64,7 +65,7 @@ groups:
           summary: "{{ $labels.job }} is overloaded and rejects requests"
           description: "Run kv top to find the busiest clients and keys; see docs/troubleshooting.md#it-is-slow"
       - alert: RatisKvSlowDisk
-        expr: histogram_quantile(0.99, sum by (le, instance) (rate(ratis_log_worker_sync_seconds_bucket[5m]))) > 0.1
+        expr: histogram_quantile(0.99, sum by (le, job, instance) (rate(ratis_log_worker_sync_seconds_bucket[5m]))) > 0.1
         for: 10m
         labels: {severity: ticket}
         annotations:

@@ -160,6 +160,26 @@ tests:
         eval_time: 20m
         exp_samples: []
 
+  - name: RatisKvNotReady stays quiet during a rejoin of 20 minutes
+    interval: 1m
+    input_series:
+      - {series: 'ratiskv_ready{job="ratis-kv", instance="a"}', values: 1 0+0x20 1+0x40}
+      - {series: 'ratiskv_member{job="ratis-kv", instance="a"}', values: 1 0+0x20 1+0x40}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="RatisKvNotReady", alertstate="firing"}[1h])
+        eval_time: 1h
+        exp_samples: []
+
+  - name: RatisKvNotReady fires when a rejoin does not end
+    interval: 1m
+    input_series:
+      - {series: 'ratiskv_ready{job="ratis-kv", instance="a"}', values: 1 0+0x40}
+      - {series: 'ratiskv_member{job="ratis-kv", instance="a"}', values: 1 0+0x40}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="RatisKvNotReady", alertstate="firing"})
+        eval_time: 35m
+        exp_samples: [{labels: '{}', value: 1}]
+
   - name: RatisKvStalled fires when an entry keeps waiting
     interval: 1m
     input_series:
@@ -241,9 +261,12 @@ tests:
         eval_time: 20m
         exp_samples: []
 
-  - name: RatisKvSlowDisk fires when 5 % of the syncs are slow
+  - name: RatisKvSlowDisk fires when 5 % of the syncs are slow, even if another cluster has a pod of that name
     interval: 1m
     input_series:
+      - {series: 'ratis_log_worker_sync_seconds_bucket{job="ratis-kv-2", instance="a", le="0.1"}', values: 0+9000x30}
+      - {series: 'ratis_log_worker_sync_seconds_bucket{job="ratis-kv-2", instance="a", le="1"}', values: 0+9000x30}
+      - {series: 'ratis_log_worker_sync_seconds_bucket{job="ratis-kv-2", instance="a", le="+Inf"}', values: 0+9000x30}
       - {series: 'ratis_log_worker_sync_seconds_bucket{job="ratis-kv", instance="a", le="0.1"}', values: 0+950x30}
       - {series: 'ratis_log_worker_sync_seconds_bucket{job="ratis-kv", instance="a", le="1"}', values: 0+1000x30}
       - {series: 'ratis_log_worker_sync_seconds_bucket{job="ratis-kv", instance="a", le="+Inf"}', values: 0+1000x30}
