@@ -66,10 +66,12 @@ systemctl kill --signal=KILL load backup ratis-kv
 systemctl stop ratis-kv
 rm -r /var/lib/ratis-kv/*
 
-: 'Truncated files, an emptied directory and the backup of another cluster do not harm the copy.'
+: 'Truncated or replaced files, an emptied directory and the backup of another cluster do not harm the copy.'
 objects > before
 truncate --size=10 $directory/{backup,log}-*
-fails 'smaller than' ratis-kv-off-site
+fails 'does not continue' ratis-kv-off-site
+truncate --size=20M $directory/{backup,log}-*
+fails 'does not continue' ratis-kv-off-site
 rm $directory/*
 KEEP=1ms fails 'no full backup' ratis-kv-off-site
 objects | diff before -
