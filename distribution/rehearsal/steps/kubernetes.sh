@@ -88,6 +88,8 @@ fails 'empty directory' restore 2
 restore 3
 : 'The copy can be repeated.'
 restore 3
+: 'The start can be repeated after an interruption.'
+kubectl delete statefulset kv-backup --cascade=foreground
 restore 4
 checksums "$volume/kv-0.~1~" | diff old-data -
 prints '^saved$' admin get greeting
