@@ -87,7 +87,8 @@ upgrade_deb() {
   dpkg --build "$old"
   to_root --install "$old.deb"
   echo edited | tee "$root"/etc/ratis-kv/{kv.properties,server.env}
-  to_root --install "$package" < /dev/null
+  # The host's dpkg.cfg may answer such questions, which would hide them.
+  to_root --refuse-confold,confnew,confdef --install "$package" < /dev/null
   [ "$(cat "$root"/etc/ratis-kv/{kv.properties,server.env})" = $'edited\nedited' ] || fail "an upgrade changed the settings"
 }
 
