@@ -19,7 +19,7 @@
     <!-- There is no main code here, so there is nothing to install or deploy. -->
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
-    <test.forks>2</test.forks>
+    <test.forks>4</test.forks>
   </properties>
 
   <dependencies>

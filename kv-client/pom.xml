@@ -19,7 +19,7 @@
     <module.name>io.ratiskv.client</module.name>
     <!-- With fewer CPUs the JDK bypasses the common pool, which would hide a dependency on it. -->
     <test.module.flags>-XX:ActiveProcessorCount=4</test.module.flags>
-    <test.forks>2</test.forks>
+    <test.forks>4</test.forks>
   </properties>
 
   <dependencies>
