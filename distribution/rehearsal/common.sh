@@ -13,7 +13,7 @@ export HOME=/root DEBIAN_FRONTEND=noninteractive packages=/repository/distributi
 echo "127.0.0.1 localhost $HOSTNAME" > /etc/hosts
 : > /etc/resolv.conf
 systemctl start dbus
-cd /work
+cd /scratch
 
 # block PAGE HEADING [N]: prints the first, or the Nth, fenced code block below a heading of the manual.
 block() {

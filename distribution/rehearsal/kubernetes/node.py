@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the API server's pods from the image in /work/image, in place of a scheduler and a kubelet.
+"""Runs the API server's pods from the image in /scratch/image, in place of a scheduler and a kubelet.
 
 A pod gets its command, environment, user, volumes, readiness probe and a network namespace. It gets no resource
 limits, seccomp profile or liveness probe, and is not restarted. /etc/hosts stands in for cluster DNS.
@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 ADDRESSES = {"kv-0": "192.0.2.10", "kv-1": "192.0.2.11", "kv-2": "192.0.2.12", "kv-backup-0": "192.0.2.13"}
-IMAGE = json.loads(Path("/work/image.json").read_text())
+IMAGE = json.loads(Path("/scratch/image.json").read_text())
 
 
 def sh(script: str, stdin: Any = None) -> str:
@@ -41,7 +41,7 @@ def create_network() -> None:
 def prepare_volume(volume: Any, home: Path, group: int) -> Path:
     """Returns the directory with the volume's files, which belong to root and to the pod's fsGroup."""
     if "persistentVolumeClaim" in volume:
-        path = Path("/work/volumes", get("pvc " + volume["persistentVolumeClaim"]["claimName"])["metadata"]["uid"])
+        path = Path("/scratch/volumes", get("pvc " + volume["persistentVolumeClaim"]["claimName"])["metadata"]["uid"])
         sh(f"mkdir -p {path}/lost+found; chmod -R g+rwX {path}; find {path} -type d -exec chmod g+s {{}} +")
     else:
         path = home / volume["name"]
@@ -71,15 +71,15 @@ def start(name: str, pod: Any) -> subprocess.Popen:
        {"apiVersion": "v1", "kind": "Binding", "metadata": {"name": name}, "target": {"name": "node"}})
     [container] = pod["spec"]["containers"]
     security = pod["spec"]["securityContext"]
-    home = Path("/work/pods", name)
+    home = Path("/scratch/pods", name)
     sh(f"mkdir -p -m 1777 {home}/tmp")
     volumes = {each["name"]: prepare_volume(each, home, security["fsGroup"]) for each in pod["spec"]["volumes"]}
     mounts = {"/dev": Path("/dev"), "/proc": Path("/proc"), "/tmp": home / "tmp"}
     mounts |= {each["mountPath"]: volumes[each["name"]] for each in container["volumeMounts"]}
-    setup = "".join(f"mount --mkdir --rbind {source} /work/image{target}; " for target, source in mounts.items())
+    setup = "".join(f"mount --mkdir --rbind {source} /scratch/image{target}; " for target, source in mounts.items())
     (home / "exec").write_text(shlex.join([
         "exec", "nsenter", f"--net=/run/netns/{name}", "unshare", "--mount", "--uts",
-        "sh", "-ec", f'{setup} hostname {name}; exec chroot /work/image "$@"', "sh",
+        "sh", "-ec", f'{setup} hostname {name}; exec chroot /scratch/image "$@"', "sh",
         "setpriv", f"--reuid={security['runAsUser']}", f"--regid={security['runAsGroup']}",
         f"--groups={security['fsGroup']}", "--no-new-privs", "--bounding-set=-all",
         "env", "-i", "-C", IMAGE["WorkingDir"], *environment(pod)]) + ' "$@"')

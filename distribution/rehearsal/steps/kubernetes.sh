@@ -6,10 +6,10 @@ source "${0%/*}/../common.sh"
 export PATH=/repository/distribution/rehearsal/kubernetes:$PATH:/tools/kubernetes/bin
 ln -s /repository/distribution .
 
-# Builds the image on this system instead of its base image, and mounts it at /work/image.
+# Builds the image on this system instead of its base image, and mounts it at /scratch/image.
 build_image() {
   local base
-  export BUILDAH_ISOLATION=chroot TMPDIR=/work
+  export BUILDAH_ISOLATION=chroot TMPDIR=/scratch
   mount --mkdir -t tmpfs -o size=4G none /var/lib/containers
   base=$(buildah from scratch)
   cp -ax /tools/debian/. "$(buildah mount "$base")"
@@ -29,7 +29,7 @@ start_control_plane() {
   daemon api kube-apiserver --etcd-servers http://127.0.0.1:28379 --bind-address 127.0.0.1 --advertise-address 127.0.0.1 \
     --secure-port 28443 --endpoint-reconciler-type none --cert-dir api --token-auth-file tokens --authorization-mode RBAC \
     --service-account-{key,signing-key}-file=accounts.key --service-account-issuer rehearsal
-  kubectl config set-cluster local --server https://127.0.0.1:28443 --certificate-authority /work/api/apiserver.crt
+  kubectl config set-cluster local --server https://127.0.0.1:28443 --certificate-authority /scratch/api/apiserver.crt
   kubectl config set-credentials admin --token rehearsal
   kubectl config set-context local --cluster local --user admin
   kubectl config use-context local

@@ -3,7 +3,7 @@
 # Follows docs/debian-package.md with one server.
 
 source "${0%/*}/../common.sh"
-export KV_CONFIG=/work/admin.properties
+export KV_CONFIG=/scratch/admin.properties
 
 # Sets up the installed package, and edits every file in /etc/ratis-kv.
 set_up() {
