@@ -101,7 +101,9 @@ class StatusWaitTest {
     assertThat(Run.kv("status", "--endpoints", both).out())
         .contains("0000000000000000\n\nreleases, by row: 1.2.3, 0.5.0 or older\ncluster ");
     assertThat(Run.kv("status", "--endpoints", leaderAt, "--json").out())
-        .contains("\"release\":\"1.2.3\"");
+        .endsWith(
+            "\"release\":\"1.2.3\",\"storeFull\":false,\"backupRequestAgeMillis\":0,"
+                + "\"backupLagMillis\":0,\"backupGapAgeMillis\":0}\n");
 
     follower.shutdownNow().awaitTermination();
     assertThat(Run.kv("status", "--endpoints", both).out())

@@ -170,6 +170,9 @@ class LogCopyTest {
 
     assertThat(backups.get(0)).doesNotExist();
     assertThat(backups.get(1)).exists();
-    assertThat(warnings).first().asString().contains(backups.get(2).toString());
+    assertThat(warnings)
+        .satisfiesExactly(
+            line -> assertThat(line).contains(backups.get(2).toString()),
+            line -> assertThat(line).startsWith("pruned "));
   }
 }

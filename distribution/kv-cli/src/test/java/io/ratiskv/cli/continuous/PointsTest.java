@@ -198,7 +198,7 @@ class PointsTest {
         .containsPattern("restorable +version 5 .* to version 6 \\(" + second(6));
     Run verified = cluster.kv("offline verify");
     assertThat(verified.exitCode()).as(verified.err()).isZero();
-    assertThat(verified.out()).contains("reproduced 1 full backup");
+    assertThat(verified.out()).contains("gap", "reproduced 1 full backup").doesNotContain("whole");
     assertThat(cluster.kv("offline inspect", "--json").out())
         .contains("\"last\":{\"index\":3,\"version\":2,\"time\":\"" + second(2));
   }
