@@ -33,8 +33,10 @@ groups:
         annotations:
           summary: '{{ or $labels.job "Ratis KV" }}: no server reports metrics'
       - alert: RatisKvNotReady
-        # A joining or rejoining server has 30 minutes to catch up.
-        expr: ratiskv_ready == 0 unless (ratiskv_member == 0 unless ratiskv_member offset 30m == 0)
+        # A joining or rejoining server that a leader has reached has 30 minutes to catch up.
+        expr: >-
+          ratiskv_ready == 0
+          unless ((ratiskv_member == 0 and ratiskv_has_leader == 1) unless ratiskv_member offset 30m == 0)
         for: 2m
         labels: {severity: page}
         annotations:

@@ -165,16 +165,29 @@ tests:
     input_series:
       - {series: 'ratiskv_ready{job="ratis-kv", instance="a"}', values: 1 0+0x20 1+0x40}
       - {series: 'ratiskv_member{job="ratis-kv", instance="a"}', values: 1 0+0x20 1+0x40}
+      - {series: 'ratiskv_has_leader{job="ratis-kv", instance="a"}', values: 1 0 1+0x60}
     promql_expr_test:
       - expr: count_over_time(ALERTS{alertname="RatisKvNotReady", alertstate="firing"}[1h])
         eval_time: 1h
         exp_samples: []
+
+  - name: RatisKvNotReady fires soon when no leader reaches a joining server
+    interval: 1m
+    input_series:
+      - {series: 'ratiskv_ready{job="ratis-kv", instance="a"}', values: 0+0x10}
+      - {series: 'ratiskv_member{job="ratis-kv", instance="a"}', values: 0+0x10}
+      - {series: 'ratiskv_has_leader{job="ratis-kv", instance="a"}', values: 0+0x10}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="RatisKvNotReady", alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{labels: '{}', value: 1}]
 
   - name: RatisKvNotReady fires when a rejoin does not end
     interval: 1m
     input_series:
       - {series: 'ratiskv_ready{job="ratis-kv", instance="a"}', values: 1 0+0x40}
       - {series: 'ratiskv_member{job="ratis-kv", instance="a"}', values: 1 0+0x40}
+      - {series: 'ratiskv_has_leader{job="ratis-kv", instance="a"}', values: 1 0 1+0x40}
     promql_expr_test:
       - expr: count(ALERTS{alertname="RatisKvNotReady", alertstate="firing"})
         eval_time: 35m
