@@ -144,7 +144,7 @@ class RestoreTest {
   }
 
   @Test
-  void operatorsCommandsRejectAClusterWithAnotherName(TestCluster cluster) {
+  void aClusterWithAnotherNameCanBeObservedButNotBackedUpOrChanged(TestCluster cluster) {
     Path file = directory.resolve("foreign");
     Map<String, String> settings =
         Map.of("KV_CLUSTER", "prod", "KV_ENDPOINTS", String.join(",", cluster.endpoints()));
@@ -153,12 +153,15 @@ class RestoreTest {
             List.of("backup", file.toString()),
             List.of("backup", "--stale", file.toString()),
             List.of("member", "remove", cluster.leader()),
-            List.of("snapshot"),
-            List.of("status"))) {
+            List.of("member", "transfer", cluster.leader()))) {
       Run run = Run.kv(settings, new byte[0], command.toArray(String[]::new));
       assertThat(run.exitCode()).as("%s", command).isNotZero();
       assertThat(run.out() + run.err()).contains(TestCluster.NAME, "prod");
     }
     assertThat(file).doesNotExist();
+    for (String command : List.of("status --wait 1m", "snapshot", "member list", "clients")) {
+      Run run = Run.kv(settings, new byte[0], command.split(" "));
+      assertThat(run.exitCode()).as("%s: %s", command, run.err()).isZero();
+    }
   }
 }

@@ -2,6 +2,7 @@ package io.ratiskv.cli.backup;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.cli.connection.ClusterOption;
 import io.ratiskv.cli.connection.ConnectionOptions;
 import io.ratiskv.cli.connection.LeaderCalls;
 import io.ratiskv.cli.console.CommandException;
@@ -59,6 +60,8 @@ public final class BackupCommand implements Callable<Integer> {
 
   @Mixin private ConnectionOptions connection = new ConnectionOptions();
 
+  @Mixin private ClusterOption cluster = new ClusterOption();
+
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
@@ -99,7 +102,7 @@ public final class BackupCommand implements Callable<Integer> {
     if (keep != null) {
       throw new CommandException(ExitCode.USAGE, "--keep needs --continuous");
     }
-    try (LeaderCalls leader = connection.leader(timeout)) {
+    try (LeaderCalls leader = connection.leader(cluster.name(), timeout)) {
       if (!isPiped()) {
         BackupFile.checkAbsent(file);
       } else if (shell.outputIsTerminal()) {
@@ -144,7 +147,7 @@ public final class BackupCommand implements Callable<Integer> {
             kept,
             Collections.min(List.of(kept, Duration.ofDays(1))),
             timeout,
-            connection.cluster());
+            cluster.name());
     ContinuousBackup backup =
         new ContinuousBackup(
             options, shell::note, (written, summary) -> shell.say(describe(written, summary)));

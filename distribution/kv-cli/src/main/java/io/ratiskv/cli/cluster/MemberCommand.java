@@ -1,5 +1,6 @@
 package io.ratiskv.cli.cluster;
 
+import io.ratiskv.cli.connection.ClusterOption;
 import io.ratiskv.cli.connection.ConnectionOptions;
 import io.ratiskv.cli.connection.LeaderCalls;
 import io.ratiskv.cli.console.CommandException;
@@ -60,8 +61,8 @@ public final class MemberCommand {
     @Option(names = "--json", description = "Print one JSON object per line.")
     private boolean json;
 
-    private LeaderCalls leader() {
-      return connection.leader(timeout);
+    private LeaderCalls leader(String cluster) {
+      return connection.leader(cluster, timeout);
     }
   }
 
@@ -71,7 +72,7 @@ public final class MemberCommand {
       description =
           "Prints one line per member: ID=CLIENT-ADDRESS/PEER-ADDRESS. The ids of removed members are retired, and are printed on standard error.")
   int list(@Mixin Options options) {
-    return show(options, calls -> calls.call(KvAdmin::members));
+    return show(options, "", calls -> calls.call(KvAdmin::members));
   }
 
   @Command(
@@ -80,6 +81,7 @@ public final class MemberCommand {
       description = "Then prints all members, as 'kv member list' does.")
   int add(
       @Mixin Options options,
+      @Mixin ClusterOption cluster,
       @Parameters(
               paramLabel = "ID=HOST:PORT/HOST:PORT",
               description = "The server's id, client address and peer address.")
@@ -91,6 +93,7 @@ public final class MemberCommand {
     ClusterMembers.Member added = Members.ofClient(members.get(0));
     return show(
         options,
+        cluster.name(),
         calls ->
             calls.callWhileCatchingUp(
                 added.endpoint(), (admin, leader) -> admin.addMember(leader, added)));
@@ -105,9 +108,11 @@ public final class MemberCommand {
       })
   int remove(
       @Mixin Options options,
+      @Mixin ClusterOption cluster,
       @Parameters(paramLabel = "ID", description = "The server's name or id.") String name) {
     return show(
         options,
+        cluster.name(),
         calls -> {
           // A leader before release 0.6.0 does not resolve names, and none reports what it removed.
           ClusterMembers before = calls.call(KvAdmin::members);
@@ -166,8 +171,9 @@ public final class MemberCommand {
       })
   int transfer(
       @Mixin Options options,
+      @Mixin ClusterOption cluster,
       @Parameters(paramLabel = "ID", description = "The name or id of the new leader.") String id) {
-    try (LeaderCalls leader = options.leader()) {
+    try (LeaderCalls leader = options.leader(cluster.name())) {
       return leader.callOnce(
           (admin, endpoint) -> {
             admin.transferLeadership(endpoint, id);
@@ -177,8 +183,8 @@ public final class MemberCommand {
     }
   }
 
-  private int show(Options options, Function<LeaderCalls, ClusterMembers> request) {
-    try (LeaderCalls leader = options.leader()) {
+  private int show(Options options, String cluster, Function<LeaderCalls, ClusterMembers> request) {
+    try (LeaderCalls leader = options.leader(cluster)) {
       ClusterMembers members = request.apply(leader);
       for (ClusterMembers.Member member : members.members()) {
         Json json =

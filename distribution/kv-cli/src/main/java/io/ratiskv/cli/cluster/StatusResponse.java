@@ -115,11 +115,11 @@ record StatusResponse(String id, String endpoint, @Nullable ServerStatus status,
         .put("step", step.name())
         .put("stepDoneBytes", step.doneBytes())
         .put("stepTotalBytes", step.totalBytes())
-        .put("release", status.release())
         .put("storeFull", status.storeFull())
         .put("backupRequestAgeMillis", status.backup().requestAge().toMillis())
         .put("backupLagMillis", status.backup().lag().toMillis())
-        .put("backupGapAgeMillis", status.backup().gapAge().toMillis());
+        .put("backupGapAgeMillis", status.backup().gapAge().toMillis())
+        .put("release", status.release());
   }
 
   /**

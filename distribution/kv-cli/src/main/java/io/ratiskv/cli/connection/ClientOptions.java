@@ -16,6 +16,8 @@ import picocli.CommandLine.Option;
 public final class ClientOptions {
   @Mixin private ConnectionOptions connection = new ConnectionOptions();
 
+  @Mixin private ClusterOption cluster = new ClusterOption();
+
   @Setting
   @Option(
       names = "--timeout",
@@ -34,14 +36,14 @@ public final class ClientOptions {
 
   /** Returns the values that configure a client. Commands with equal lists can share a client. */
   public List<?> settings() {
-    return Arrays.asList(endpoints(), connection.cluster(), timeout, connection.tls());
+    return Arrays.asList(endpoints(), cluster.name(), timeout, connection.tls());
   }
 
   public KvClientBuilder builder(Duration defaultTimeout) {
     KvClientBuilder builder =
         KvClient.builder()
             .endpoints(endpoints())
-            .cluster(connection.cluster())
+            .cluster(cluster.name())
             .timeout(timeout(defaultTimeout));
     Tls tls = connection.tls();
     return tls == null ? builder : builder.tls(tls);

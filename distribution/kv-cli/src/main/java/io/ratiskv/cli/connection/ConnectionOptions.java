@@ -36,14 +36,6 @@ public final class ConnectionOptions {
 
   @Mixin private TlsOptions tls = new TlsOptions();
 
-  @Setting
-  @Option(
-      names = "--cluster",
-      paramLabel = "NAME",
-      defaultValue = "",
-      description = "Connect only to the cluster with this name. Default: any name.")
-  private String cluster = "";
-
   /** Returns the TLS configuration, or null for plaintext. */
   public @Nullable Tls tls() {
     if (tls.authorities() == null && tls.certificate() == null && tls.key() == null) {
@@ -70,17 +62,16 @@ public final class ConnectionOptions {
   }
 
   public KvAdmin admin(Duration timeout) {
-    return KvAdmin.withTimeout(timeout, tls()).forCluster(cluster, 0);
+    return KvAdmin.withTimeout(timeout, tls());
   }
 
-  /** Returns a caller of the leader, which must be closed. */
-  public LeaderCalls leader(Duration timeout) {
+  /**
+   * Returns a caller of the leader, which must be closed.
+   *
+   * @param cluster the name that the cluster must have; empty for any
+   */
+  public LeaderCalls leader(String cluster, Duration timeout) {
     return new LeaderCalls(endpoints(), cluster, timeout, tls());
-  }
-
-  /** Returns the name that the cluster must have; empty for any. */
-  public String cluster() {
-    return cluster;
   }
 
   public List<String> endpoints() {

@@ -70,7 +70,7 @@ abstract class LeaderReport<R> implements Callable<Integer> {
   /** Calls the leader, and the next one if it changes. The call is expected to take some time. */
   final <Q> R ask(MethodDescriptor<Q, R> method, Q request, Duration expected) {
     OperatorCalls<KvClient, KvAdmin> calls = OperatorCalls.get();
-    try (LeaderCalls leader = connection.leader(timeout.plus(expected))) {
+    try (LeaderCalls leader = connection.leader("", timeout.plus(expected))) {
       return leader.call((admin, endpoint) -> calls.call(admin, endpoint, method, request));
     } catch (KvException e) {
       // The call changes nothing, so its outcome is never in doubt.

@@ -87,7 +87,7 @@ public final class TopCommand extends LeaderReport<LoadReport> {
     String heading = isEstimated ? subject + " (estimated)" : subject;
     Listing table =
         hasCounted
-            ? new Listing("rrrrrl", "READS", "WRITES", "BYTES", "FAILED", "COUNTED", heading)
+            ? new Listing("rrrrlr", "READS", "WRITES", "BYTES", "FAILED", heading, "COUNTED")
             : new Listing("rrrrl", "READS", "WRITES", "BYTES", "FAILED", heading);
     ranking.getRowsList().forEach(row -> table.add(cells(row, hasCounted)));
     shell.say("");
@@ -106,11 +106,11 @@ public final class TopCommand extends LeaderReport<LoadReport> {
     cells.add(Formats.number(row.getCounts().getWrites()));
     cells.add(Formats.size(row.getCounts().getBytes()));
     cells.add(Formats.number(row.getCounts().getFailedConditions()));
+    cells.add(
+        row.hasClient() ? describe(row.getClient(), row.getGroup()) : Formats.key(row.getKey()));
     if (hasCounted) {
       cells.add(Formats.number(row.getCounts().getCountedKeys()));
     }
-    cells.add(
-        row.hasClient() ? describe(row.getClient(), row.getGroup()) : Formats.key(row.getKey()));
     return cells.toArray(String[]::new);
   }
 

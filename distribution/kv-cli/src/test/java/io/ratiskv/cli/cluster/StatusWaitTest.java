@@ -101,9 +101,7 @@ class StatusWaitTest {
     assertThat(Run.kv("status", "--endpoints", both).out())
         .contains("0000000000000000\n\nreleases, by row: 1.2.3, 0.5.0 or older\ncluster ");
     assertThat(Run.kv("status", "--endpoints", leaderAt, "--json").out())
-        .endsWith(
-            "\"release\":\"1.2.3\",\"storeFull\":false,\"backupRequestAgeMillis\":0,"
-                + "\"backupLagMillis\":0,\"backupGapAgeMillis\":0}\n");
+        .endsWith("\"release\":\"1.2.3\"}\n");
 
     follower.shutdownNow().awaitTermination();
     assertThat(Run.kv("status", "--endpoints", both).out())

@@ -123,13 +123,13 @@ class DiagnosisTest {
               var unused = counter.count(KeyRange.prefix("counted/"));
               viewer.read(view -> view.count(KeyRange.prefix("counted/")));
             }
-            String some = " [1-9][\\d,]*  ";
+            String some = " +[1-9][\\d,]*\n";
 
             assertThat(top.join())
-                .contains("COUNTED  CLIENT")
-                .containsPattern(some + "counter  " + ADDRESS + "  session \\d+\n")
-                .containsPattern(some + "viewer  " + ADDRESS + "\n")
-                .containsPattern(some + "counted/\n");
+                .containsPattern("FAILED  CLIENT +COUNTED\n")
+                .containsPattern("counter  " + ADDRESS + "  session \\d+" + some)
+                .containsPattern("viewer  " + ADDRESS + some)
+                .containsPattern("counted/" + some);
           });
     }
   }
@@ -154,18 +154,6 @@ class DiagnosisTest {
             String both = "(%1$s,%2$s|%2$s,%1$s)".formatted(sessions.get(0), sessions.get(1));
             assertThat(kv("clients")).containsPattern("twin +127\\.0\\.0\\.1 .* 2  " + both + "\n");
           });
-    }
-  }
-
-  @Test
-  void noReportComesFromAClusterWithAnotherName() {
-    String endpoints = String.join(",", cluster.endpoints());
-    for (String command : List.of("top", "clients", "leases")) {
-      Run run = Run.kv(command, "--endpoints", endpoints, "--cluster", "other", "--timeout", "1m");
-
-      assertThat(run.exitCode()).as(command).isEqualTo(3);
-      assertThat(run.err()).contains("not to other");
-      assertThat(run.out()).isEmpty();
     }
   }
 

@@ -16,6 +16,7 @@ enum OptionGroup {
   STORAGE("Storage settings", true, "StorageOptions"),
   SECURITY("Server security settings", true, "SecurityOptions"),
   CONNECTION("Connection settings", true, "ConnectionOptions"),
+  CLUSTER("Cluster name", true, "ClusterOption"),
   CLIENT("Client settings", true, "ClientOptions"),
   TLS("TLS settings", true, "TlsOptions"),
   FILE("Settings file", true, "FileOption"),
