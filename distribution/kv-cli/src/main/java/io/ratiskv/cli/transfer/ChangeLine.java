@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.ratiskv.cli.transfer.JsonFields.Field;
 import io.ratiskv.protocol.Limits;
 import java.io.IOException;
+import java.io.Reader;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.Set;
@@ -62,7 +63,7 @@ record ChangeLine(
    *
    * @throws BadFileException if a line is invalid
    */
-  static void read(TextFile file, Consumer<ChangeLine> lines) throws IOException {
+  static void read(Reader file, Consumer<ChangeLine> lines) throws IOException {
     JsonRows.readObjects(file, FIELDS, fields -> lines.accept(of(fields)));
   }
 

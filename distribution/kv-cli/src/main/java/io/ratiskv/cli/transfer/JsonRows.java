@@ -11,6 +11,7 @@ import com.fasterxml.jackson.core.io.JsonEOFException;
 import io.ratiskv.cli.transfer.JsonFields.Field;
 import io.ratiskv.protocol.Limits;
 import java.io.IOException;
+import java.io.Reader;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Set;
@@ -64,14 +65,14 @@ final class JsonRows {
 
   /** Passes each entry to the consumer, in the order of the file. */
   static void read(TextFile file, Consumer<Row> rows, Warnings warnings) throws IOException {
-    read(file, rows, warnings, JsonRows::readTopLevel);
+    read(file.open(null), rows, warnings, JsonRows::readTopLevel);
   }
 
   /** Passes each object of a file to the consumer. The objects may have only the known fields. */
-  static void readObjects(TextFile file, Set<String> known, Consumer<JsonFields> objects)
+  static void readObjects(Reader text, Set<String> known, Consumer<JsonFields> objects)
       throws IOException {
     read(
-        file,
+        text,
         row -> {},
         new Warnings(false),
         reader -> {
@@ -84,9 +85,9 @@ final class JsonRows {
     void readWith(JsonRows reader) throws IOException;
   }
 
-  private static void read(TextFile file, Consumer<Row> rows, Warnings warnings, TopLevel value)
+  private static void read(Reader text, Consumer<Row> rows, Warnings warnings, TopLevel value)
       throws IOException {
-    try (JsonParser parser = JSON.createParser(file.open(null))) {
+    try (JsonParser parser = JSON.createParser(text)) {
       JsonRows reader = new JsonRows(parser, rows, warnings);
       try {
         while (parser.nextToken() != null) {

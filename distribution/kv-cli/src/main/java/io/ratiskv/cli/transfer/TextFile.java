@@ -6,16 +6,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PushbackInputStream;
 import java.io.Reader;
-import java.nio.ByteBuffer;
+import java.io.Writer;
 import java.nio.CharBuffer;
-import java.nio.channels.ReadableByteChannel;
 import java.nio.charset.Charset;
-import java.nio.charset.CharsetDecoder;
-import java.nio.charset.CoderResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A text file that can be read several times. Malformed bytes are errors, never replaced. */
@@ -30,16 +29,34 @@ record TextFile(Path path, Charset charset) {
    * @throws BadFileException if the file is not text in that encoding
    */
   static TextFile of(Path path, @Nullable Charset given) throws IOException {
-    TextFile file = new TextFile(path, detect(path, given));
-    file.checkEncoding(UTF_8.equals(given));
-    return file;
+    try (InputStream in = Files.newInputStream(path)) {
+      PushbackInputStream whole = new PushbackInputStream(in, BUFFER);
+      Charset charset = detect(whole, given);
+      new CheckedText(whole, charset, UTF_8.equals(given), e -> e).transferTo(Writer.nullWriter());
+      return new TextFile(path, charset);
+    }
   }
 
-  private static Charset detect(Path path, @Nullable Charset given) throws IOException {
-    byte[] start;
-    try (InputStream in = Files.newInputStream(path)) {
-      start = in.readNBytes(BUFFER);
+  /**
+   * Opens text that is read only once, and so may come from a pipe. The reader checks the encoding
+   * as it goes, and leaves the stream open.
+   *
+   * @param rejection returns the exception that this method or a read throws for invalid text
+   */
+  static Reader openOnce(InputStream in, Function<BadFileException, RuntimeException> rejection)
+      throws IOException {
+    PushbackInputStream whole = new PushbackInputStream(in, BUFFER);
+    try {
+      return new JoinedText(new CheckedText(whole, detect(whole, null), false, rejection), null);
+    } catch (BadFileException e) {
+      throw rejection.apply(e);
     }
+  }
+
+  private static Charset detect(PushbackInputStream in, @Nullable Charset given)
+      throws IOException {
+    byte[] start = in.readNBytes(BUFFER);
+    in.unread(start);
     BinaryFormats.reject(start);
     // Check UTF-32LE before UTF-16LE: its byte order mark starts with the same two bytes.
     for (Charset charset : new Charset[] {UTF_8, UTF_32LE, UTF_16LE, UTF_16BE}) {
@@ -65,44 +82,6 @@ record TextFile(Path path, Charset charset) {
 
   private static int countLineBreaks(String text) {
     return (int) text.chars().filter(c -> c == '\n' || c == '\r').count();
-  }
-
-  /**
-   * Decodes the whole file to validate it. Uses a decoder directly, because a {@link Reader}
-   * decodes ahead and could not report the line of an error.
-   */
-  private void checkEncoding(boolean allowsNul) throws IOException {
-    CharsetDecoder decoder = charset.newDecoder();
-    ByteBuffer bytes = ByteBuffer.allocate(BUFFER);
-    CharBuffer chars = CharBuffer.allocate(2 * BUFFER);
-    long line = 1;
-    char previous = 0;
-    try (ReadableByteChannel in = Files.newByteChannel(path)) {
-      for (boolean isEnd = false; !isEnd; bytes.compact()) {
-        isEnd = in.read(bytes) < 0;
-        CoderResult result = decoder.decode(bytes.flip(), chars.clear(), isEnd);
-        for (chars.flip(); chars.hasRemaining(); ) {
-          char next = chars.get();
-          line += next == '\r' || (next == '\n' && previous != '\r') ? 1 : 0;
-          previous = next;
-          if (next == 0 && !allowsNul) {
-            throw new BadFileException(
-                line,
-                "the text has a NUL character, so it may not be "
-                    + charset
-                    + ". Name its encoding, such as --encoding UTF-16LE; --encoding UTF-8 keeps"
-                    + " NUL characters");
-          }
-        }
-        if (result.isError()) {
-          throw new BadFileException(
-              line,
-              "the text is not valid "
-                  + charset
-                  + ". Save the file as UTF-8, or name its encoding: --encoding windows-1252");
-        }
-      }
-    }
   }
 
   /** Opens the text without its byte order marks; see {@link JoinedText}. */

@@ -11,8 +11,8 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.Reader;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -98,24 +98,16 @@ public final class UndoCommand implements Callable<Integer> {
 
   private UndoPlan plan(boolean isInput, String name, EarlierValues values) throws IOException {
     Progress progress = new Progress(shell, lines -> "validated " + lines + " lines so far");
-    if (!isInput && Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)) {
-      return UndoPlan.of(text(path, name), values, progress);
-    }
-    // Finding the encoding takes a read of its own, which a pipe does not allow.
-    try (InputStream pipe = isInput ? null : Files.newInputStream(path);
-        TemporaryCopy copy = TemporaryCopy.of(pipe == null ? shell.in() : pipe)) {
-      return UndoPlan.of(text(copy.path(), name), values, progress);
+    try (InputStream file = isInput ? null : Files.newInputStream(path);
+        Reader text = TextFile.openOnce(file == null ? shell.in() : file, e -> notText(name, e))) {
+      return UndoPlan.of(text, values, progress);
     }
   }
 
-  private static TextFile text(Path file, String name) throws IOException {
-    try {
-      return TextFile.of(file, null);
-    } catch (BadFileException e) {
-      // The rest of the message is advice for an import.
-      String cause = String.valueOf(e.getMessage()).replaceFirst("\\. .*", "");
-      throw rejected(name + ", " + cause + ". Save the output of 'kv history --json' as UTF-8", e);
-    }
+  private static CommandException notText(String name, BadFileException e) {
+    // The rest of the message is advice for an import.
+    String cause = String.valueOf(e.getMessage()).replaceFirst("\\. .*", "");
+    return rejected(name + ", " + cause + ". Save the output of 'kv history --json' as UTF-8", e);
   }
 
   private static CommandException rejected(String message, @Nullable Exception cause) {
@@ -188,7 +180,8 @@ public final class UndoCommand implements Callable<Integer> {
           report.list(key);
         };
     IntConsumer progress = progress("finished", states.count(State.DAMAGED));
-    UndoPass pass = new UndoPass(kv, plan, steps, states, progress, onChanged);
+    UndoPass pass =
+        new UndoPass(kv, client.timeout(TIMEOUT), plan, steps, states, progress, onChanged);
     try {
       pass.run();
     } catch (KvException e) {

@@ -26,6 +26,7 @@ final class UndoPass {
   private record Step(int[] keys, boolean isWholeGroup) {}
 
   private final KvClient kv;
+  private final Duration timeout;
   private final UndoPlan plan;
   private final UndoSteps steps;
   private final KeyStates states;
@@ -43,6 +44,7 @@ final class UndoPass {
   /**
    * Creates a pass. An exception from a callback ends it between two commits.
    *
+   * @param timeout that of a commit of the usual size
    * @param states the result of the check, which the pass keeps up to date
    * @param progress receives the number of keys after each commit
    * @param onChanged receives each key that has changed since the check, before the rest of its
@@ -50,12 +52,14 @@ final class UndoPass {
    */
   UndoPass(
       KvClient kv,
+      Duration timeout,
       UndoPlan plan,
       UndoSteps steps,
       KeyStates states,
       IntConsumer progress,
       IntConsumer onChanged) {
     this.kv = kv;
+    this.timeout = timeout;
     this.plan = plan;
     this.steps = steps;
     this.states = states;
@@ -143,6 +147,11 @@ final class UndoPass {
     }
   }
 
+  /** Gives a large commit more time, so that keeping keys together needs no faster link. */
+  static Duration commitTimeout(Duration usual, long bytes) {
+    return usual.multipliedBy(1 + (bytes - 1) / UndoSteps.USUAL_COMMIT_BYTES);
+  }
+
   private boolean commit(int[] keys) {
     Transaction transaction = new Transaction();
     for (int key : keys) {
@@ -159,7 +168,8 @@ final class UndoPass {
       }
     }
     try {
-      boolean isApplied = kv.commit(transaction).applied();
+      boolean isApplied =
+          kv.withTimeout(commitTimeout(timeout, pendingBytes)).commit(transaction).applied();
       mayHaveWritten |= isApplied;
       return isApplied;
     } catch (KvException e) {

@@ -3,6 +3,7 @@ package io.ratiskv.cli.transfer;
 import io.ratiskv.cli.transfer.EarlierValues.Header;
 import io.ratiskv.statemachine.core.KvState;
 import java.io.IOException;
+import java.io.Reader;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -76,7 +77,7 @@ final class UndoPlan {
    * @param values must stay open while the plan is used
    * @throws BadFileException if a line is invalid, or the lines have different epochs
    */
-  static UndoPlan of(TextFile file, EarlierValues values, Progress progress) throws IOException {
+  static UndoPlan of(Reader file, EarlierValues values, Progress progress) throws IOException {
     UndoPlan plan = new UndoPlan(values);
     ChangeLine.read(
         file,

@@ -16,7 +16,7 @@ import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.monitor.Json;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.io.StringReader;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,13 +37,11 @@ final class Damage implements AutoCloseable {
   final KvClient kv;
   final List<String> lines = new ArrayList<>();
 
-  private final Path directory;
   private final LocalServers server;
   private final String endpoint;
   private final String epoch;
 
   Damage(Path directory) {
-    this.directory = directory;
     List<Integer> ports = FreePorts.next(2);
     Member member =
         new Member(
@@ -134,7 +132,7 @@ final class Damage implements AutoCloseable {
    * @param continues is called after the check and after each commit, with the number of commits
    */
   boolean undoWhile(boolean skipsChanged, IntPredicate continues) throws IOException {
-    TextFile file = TextFile.of(Files.write(directory.resolve("lines"), lines), null);
+    StringReader file = new StringReader(String.join("\n", lines));
     try (EarlierValues values = new EarlierValues()) {
       UndoPlan plan = UndoPlan.of(file, values, new Progress(Shell.ofProcess(), keys -> ""));
       UndoSteps steps = new UndoSteps(plan);
@@ -144,6 +142,7 @@ final class Damage implements AutoCloseable {
       int[] commits = {0};
       new UndoPass(
               kv,
+              Duration.ofSeconds(30),
               plan,
               steps,
               states,

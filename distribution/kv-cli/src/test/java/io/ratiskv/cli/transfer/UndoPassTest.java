@@ -233,6 +233,32 @@ class UndoPassTest {
   }
 
   @Test
+  void aLargeCommitHasAsMuchTimeForEachByteAsAUsualOne() {
+    Duration usual = Duration.ofSeconds(10);
+
+    assertThat(UndoPass.commitTimeout(usual, 100)).isEqualTo(usual);
+    assertThat(UndoPass.commitTimeout(usual, 256 << 10)).isEqualTo(usual);
+    assertThat(UndoPass.commitTimeout(usual, 1_000_000)).hasSeconds(40);
+  }
+
+  @Test
+  void pipedTextIsDecodedAcrossBuffersAndAnInvalidLastLineChangesNothing() {
+    Map<String, String> good = keys("pages/", 0, 3, "€".repeat(70_000));
+    damage.good(good);
+    damage.bad(keys("pages/", 0, 3, NONE));
+    damage.lines.add("\0");
+
+    Run rejected = damage.undo();
+    assertThat(rejected.exitCode()).isEqualTo(2);
+    assertThat(rejected.err()).contains("line 4: the text has a NUL", "Save the output");
+    assertThat(damage.contents()).isEmpty();
+
+    damage.lines.remove(3);
+    assertThat(damage.undo().exitCode()).isZero();
+    assertThat(damage.contents()).isEqualTo(good);
+  }
+
+  @Test
   void anUndoThatAnOlderReleaseBeganInTheOrderOfTheFileIsFinished() throws IOException {
     damage.good(keys("a/", 0, 1000, "good"));
     Map<String, String> before = damage.contents();
