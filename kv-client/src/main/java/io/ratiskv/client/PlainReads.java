@@ -31,7 +31,9 @@ final class PlainReads {
   /** Records the entries that a scan has found, and returns them. */
   List<Entry> addEntries(List<Entry> entries) {
     if (this != UNCHECKED) {
-      entries.forEach(this::addEntry);
+      // The earlier entries would only be displaced.
+      int first = Math.max(0, entries.size() - Limits.MAX_CHECKED_KEYS);
+      entries.subList(first, entries.size()).forEach(this::addEntry);
     }
     return entries;
   }

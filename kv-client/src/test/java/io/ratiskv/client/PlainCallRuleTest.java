@@ -9,6 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.ratiskv.protocol.Limits;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -244,5 +245,19 @@ class PlainCallRuleTest {
     assertThat(List.of(KEY, "0", "1"))
         .filteredOn(key -> reads.contains(ByteString.copyFromUtf8(key)))
         .containsExactly(KEY, "1");
+  }
+
+  @Test
+  void onlyTheEndOfALongListIsExamined() {
+    List<Entry> entries = new ArrayList<>();
+    entries.add(null);
+    for (int i = 0; i < Limits.MAX_CHECKED_KEYS; i++) {
+      entries.add(new Entry(ByteString.copyFromUtf8("" + i), ByteString.EMPTY, 1));
+    }
+    PlainReads reads = new PlainReads();
+
+    assertThat(reads.addEntries(entries)).isSameAs(entries);
+    assertThat(entries.subList(1, entries.size()))
+        .allMatch(each -> reads.contains(each.keyBytes()));
   }
 }
