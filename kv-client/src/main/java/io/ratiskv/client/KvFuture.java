@@ -9,6 +9,7 @@ import io.ratiskv.client.internal.engine.PendingCall;
 import io.ratiskv.client.internal.engine.PendingWrite;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 public final class KvFuture<T> extends CompletableFuture<T> {
   /** How often the wait for a release checks for an outage. */
   private static final long OUTAGE_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /** How often a waiting callback checks whether it blocks the completion of this future. */
+  private static final long BLOCK_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final Engine engine;
 
@@ -69,12 +73,24 @@ public final class KvFuture<T> extends CompletableFuture<T> {
   @Override
   public T join() {
     beforeWait();
+    boolean interrupted = false;
+    while (mayBlockCompletion()) {
+      try {
+        var unused = awaitInExecutor(Long.MAX_VALUE);
+      } catch (InterruptedException e) {
+        interrupted = true;
+      }
+    }
+    if (interrupted) {
+      Thread.currentThread().interrupt();
+    }
     return super.join();
   }
 
   @Override
   public T get() throws InterruptedException, ExecutionException {
     beforeWait();
+    var unused = awaitInExecutor(Long.MAX_VALUE);
     return super.get();
   }
 
@@ -82,7 +98,33 @@ public final class KvFuture<T> extends CompletableFuture<T> {
   public T get(long timeout, TimeUnit unit)
       throws InterruptedException, ExecutionException, TimeoutException {
     beforeWait();
-    return super.get(timeout, unit);
+    return super.get(awaitInExecutor(unit.toNanos(timeout)), TimeUnit.NANOSECONDS);
+  }
+
+  private boolean mayBlockCompletion() {
+    return call != null && !isDone() && engine.mayBlockCompletion(call);
+  }
+
+  /**
+   * Waits if this thread may hold the lock of the callback executor. No other thread could then
+   * complete this future inside that executor, so this one does.
+   *
+   * @return the nanoseconds that are left of the timeout
+   */
+  private long awaitInExecutor(long timeoutNanos) throws InterruptedException {
+    long left = timeoutNanos;
+    while (left > 0 && mayBlockCompletion()) {
+      long start = System.nanoTime();
+      try {
+        super.get(Math.min(left, BLOCK_CHECK_NANOS), TimeUnit.NANOSECONDS);
+      } catch (TimeoutException e) {
+        engine.completeIfBlocked(requireNonNull(call));
+      } catch (ExecutionException | CancellationException e) {
+        break;
+      }
+      left -= System.nanoTime() - start;
+    }
+    return left;
   }
 
   private void beforeWait() {

@@ -14,8 +14,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -188,6 +190,41 @@ class BlockingApplicationTest {
         assertThat(second).isNotDone();
       }
       assertThat(result(second)).isTrue();
+    }
+  }
+
+  @Test
+  void aListenerThatHoldsTheLockOfItsExecutorCanWaitForAFutureWhoseCallbacksHoldItToo() {
+    Object lock = new Object();
+    Executor locking =
+        task -> {
+          synchronized (lock) {
+            task.run();
+          }
+        };
+    ScriptedTransport transport = new ScriptedTransport();
+    try (AsyncKvClient client =
+        Harness.scripted(transport).callbackExecutor(locking).buildAsync()) {
+      var server = Harness.ready(transport, client);
+      List<Boolean> heldLock = new CopyOnWriteArrayList<>();
+      CompletableFuture<Void> returned = new CompletableFuture<>();
+      List<ThrowingConsumer<KvFuture<?>>> waits =
+          List.of(KvFuture::join, KvFuture::get, put -> put.get(1, TimeUnit.MINUTES));
+      Runnable listener =
+          () -> {
+            for (var wait : waits) {
+              KvFuture<PutResult> put = client.put("k", "v");
+              var unused = put.thenRun(() -> heldLock.add(Thread.holdsLock(lock)));
+              replyOnTheTimerThread(client, server);
+              wait.accept(put);
+            }
+            returned.complete(null);
+          };
+      var engine = client.calls().engine();
+      var unused = engine.runAt(System.nanoTime(), () -> engine.execute(listener));
+
+      result(returned);
+      assertThat(heldLock).containsExactly(true, true, true);
     }
   }
 

@@ -2,6 +2,7 @@ package io.ratiskv.client.internal.engine;
 
 import io.ratiskv.internal.CriticalThreads;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Chooses the thread for the application's callbacks. They run inside the application's executor,
@@ -16,6 +17,12 @@ final class CallbackExecutor {
 
   /** Whether it has started a task on another thread than the one that submitted it. */
   private volatile boolean hasThreads;
+
+  /** The diverted tasks that were submitted to the executor, and have yet to start. */
+  private final AtomicInteger entering = new AtomicInteger();
+
+  /** Set in the threads that are running a diverted task. */
+  private final ThreadLocal<Boolean> inside = new ThreadLocal<>();
 
   CallbackExecutor(Executor executor, ClientThreads threads) {
     this.executor = executor;
@@ -39,8 +46,32 @@ final class CallbackExecutor {
     }
   }
 
+  /** Returns whether the current thread runs a diverted task, and may hold the executor's lock. */
+  boolean isInside() {
+    return usesCaller && inside.get() != null;
+  }
+
+  /** Returns whether a diverted task is waiting for the executor to start it. */
+  boolean hasWaitingTask() {
+    return entering.get() > 0;
+  }
+
   private void divert(Runnable task, Executor detour) {
-    detour.execute(() -> new Submission(task, detour).submit(/* isDiverted= */ true));
+    detour.execute(
+        () -> {
+          entering.incrementAndGet();
+          new Submission(() -> enter(task), detour).submit(/* isDiverted= */ true);
+        });
+  }
+
+  private void enter(Runnable task) {
+    entering.decrementAndGet();
+    inside.set(true);
+    try {
+      task.run();
+    } finally {
+      inside.remove();
+    }
   }
 
   private final class Submission implements Runnable {

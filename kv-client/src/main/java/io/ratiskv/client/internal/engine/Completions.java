@@ -101,6 +101,10 @@ public final class Completions {
     this.delivered = delivered;
   }
 
+  CallbackExecutor executor() {
+    return executor;
+  }
+
   SharedWorkers workers() {
     return threads.workers;
   }

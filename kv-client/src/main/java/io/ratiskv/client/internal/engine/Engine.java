@@ -217,6 +217,28 @@ public final class Engine implements Connection.Owner {
     }
   }
 
+  /** Returns whether the current thread may hold a lock that the call's completion needs. */
+  public boolean mayBlockCompletion(PendingCall<?> call) {
+    return !call.isDirect() && completions.executor().isInside();
+  }
+
+  /**
+   * Completes the future of a settled call on this thread if tasks are waiting for the callback
+   * executor. The call keeps its capacity until its own task has run, which bounds those tasks.
+   */
+  public void completeIfBlocked(PendingCall<?> call) {
+    boolean isBlocked;
+    lock.lock();
+    try {
+      isBlocked = call.isSettled() && completions.executor().hasWaitingTask();
+    } finally {
+      lock.unlock();
+    }
+    if (isBlocked) {
+      call.end();
+    }
+  }
+
   /** Returns whether a recipe should keep waiting for a release; see {@link ReleaseWait}. */
   public boolean mayAwaitRelease(PendingCall<?> release) {
     lock.lock();

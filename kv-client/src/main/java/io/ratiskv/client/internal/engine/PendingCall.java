@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.internal.Failure;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +15,14 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract sealed class PendingCall<A> permits PendingRead, PendingResolve, PendingWrite {
   private static final CompletableFuture<?> NO_CALLER = CompletableFuture.completedFuture(null);
+
+  @SuppressWarnings("rawtypes")
+  private static final AtomicIntegerFieldUpdater<PendingCall> ENDED =
+      AtomicIntegerFieldUpdater.newUpdater(PendingCall.class, "ended");
+
+  /** 1 once a thread has begun to complete the future. */
+  @SuppressWarnings("unused")
+  private volatile int ended;
 
   private final long createdNanos = System.nanoTime();
   private final long timeoutNanos;
@@ -146,8 +155,13 @@ public abstract sealed class PendingCall<A> permits PendingRead, PendingResolve,
     return requireNonNull(response);
   }
 
-  /** Completes the caller's future. Called once, after the call was settled. */
+  /**
+   * Completes the caller's future. The call must be settled. Only the first invocation has an
+   * effect.
+   */
   final void end() {
-    end.run();
+    if (ENDED.compareAndSet(this, 0, 1)) {
+      end.run();
+    }
   }
 }
