@@ -31,7 +31,7 @@ final class ProcessCluster implements ChaosCluster {
     KvProcesses processes = null;
     try {
       processes = KvProcesses.start(folder, setting::place, Engines.MIXED);
-      processes.leader();
+      processes.awaitAllUp();
       return new ProcessCluster(folder, setting, processes);
     } catch (IOException | RuntimeException | AssertionError e) {
       try {

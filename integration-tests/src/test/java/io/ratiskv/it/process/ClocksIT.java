@@ -40,6 +40,7 @@ class ClocksIT {
   void start() throws IOException {
     Tool.FAKETIME.require();
     servers = KvProcesses.start(folder, this::place);
+    servers.awaitAllUp();
   }
 
   private Placement place(String id, Path data) {

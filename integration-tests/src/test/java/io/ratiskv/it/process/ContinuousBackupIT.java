@@ -74,7 +74,7 @@ class ContinuousBackupIT {
       throws Exception {
     servers.runFrom(Release.V0_7_0.classPath());
     servers.startAll();
-    servers.leader();
+    servers.awaitAllUp();
     KvProgram.Result tooOld = KvProgram.run(backupCommand());
     assertThat(tooOld.exitCode()).isEqualTo(3);
     assertThat(tooOld.output()).contains("release 0.8.0 or later");

@@ -39,7 +39,7 @@ class DisasterIT {
   @BeforeEach
   void start() throws IOException {
     servers = KvProcesses.start(folder);
-    servers.leader();
+    servers.awaitAllUp();
   }
 
   @AfterEach

@@ -45,6 +45,7 @@ class DiskFaultsIT {
     Tool.TMPFS.require();
     disks = new SmallDisks();
     servers = KvProcesses.start(folder, this::place);
+    servers.awaitAllUp();
   }
 
   private Placement place(String id, Path data) {

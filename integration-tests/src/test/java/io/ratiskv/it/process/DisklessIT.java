@@ -28,8 +28,7 @@ class DisklessIT {
   void aRollingRestartUnderLoadLosesNothing() throws IOException {
     try (KvProcesses servers =
         KvProcesses.start(folder, (id, data) -> diskless(data), Engines.MIXED)) {
-      // Wait for a leader first, because startup is slow on a busy machine.
-      ServerProcess unused = servers.leader();
+      servers.awaitAllUp();
       restartEach(servers);
     }
   }

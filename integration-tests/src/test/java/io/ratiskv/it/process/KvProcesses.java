@@ -218,6 +218,12 @@ public final class KvProcesses implements AutoCloseable {
     return client().buildAsync();
   }
 
+  /** Waits for a leader and for all servers. A quorum can serve while the third is starting. */
+  public void awaitAllUp() {
+    all().forEach(this::awaitUp);
+    ServerProcess unused = leader();
+  }
+
   /** Waits until a server responds. */
   public void awaitUp(ServerProcess server) {
     Eventually.until(

@@ -28,6 +28,7 @@ class ProcessesIT {
   @BeforeEach
   void start() throws IOException {
     servers = KvProcesses.start(folder);
+    servers.awaitAllUp();
   }
 
   @AfterEach

@@ -35,7 +35,7 @@ class RejoinIT {
   @BeforeEach
   void start() throws IOException {
     servers = KvProcesses.start(folder);
-    servers.leader();
+    servers.awaitAllUp();
   }
 
   @AfterEach

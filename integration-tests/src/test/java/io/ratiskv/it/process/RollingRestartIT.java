@@ -32,8 +32,8 @@ class RollingRestartIT {
 
   private void start() throws IOException {
     servers.startAll();
-    // Wait for a leader first: on a busy machine, startup takes longer than the calls' timeout.
-    ServerProcess unused = servers.leader();
+    // On a busy machine, startup takes longer than the calls' timeout.
+    servers.awaitAllUp();
   }
 
   @AfterEach

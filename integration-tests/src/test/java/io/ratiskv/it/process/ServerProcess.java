@@ -166,9 +166,12 @@ public final class ServerProcess {
     awaitEnd(Duration.ofSeconds(30));
   }
 
-  /** Sends SIGTERM, and waits for the graceful shutdown. */
+  /** Sends SIGTERM, and waits for the shutdown, which must be graceful if the start is complete. */
   public void stop() {
     expectEnd(0);
+    if (!lastOutput().contains(" listens")) {
+      expectEnd(128 + 15);
+    }
     process().destroy();
     awaitEnd(Duration.ofSeconds(30));
   }
