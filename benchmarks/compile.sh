@@ -13,9 +13,10 @@ classes=$here/target/compiled
 # .ci/lint-benchmarks also reads the class paths that these commands write.
 "${maven[@]}" -f "$here/stores/pom.xml" compile dependency:build-classpath -Dmdep.outputFile=target/classpath
 "${maven[@]}" -f "$here/coordination/pom.xml" dependency:build-classpath
+"${maven[@]}" -f "$here/ycsb/pom.xml" dependency:build-classpath
 
 # All other sources at once. The libraries of coordination include jetcd, which the other etcd drivers need.
 rm -rf "$classes"
 find "$here" \( -path "$here/jmh" -o -path "$here/tpcc" -o -path "$here/stores" -o -name target \) -prune -o -name '*.java' -exec \
   "${JAVA_HOME:+$JAVA_HOME/bin/}javac" -J-XX:TieredStopAtLevel=1 -proc:none -encoding UTF-8 -d "$classes" \
-  -cp "$lib/*:$here/stores/core/target/classes:$(< "$here/coordination/target/classpath")" {} +
+  -cp "$lib/*:$here/stores/core/target/classes:$(< "$here/coordination/target/classpath"):$(< "$here/ycsb/target/classpath")" {} +
