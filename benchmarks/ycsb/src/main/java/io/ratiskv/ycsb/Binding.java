@@ -69,6 +69,7 @@ public final class Binding extends DB {
   }
 
   @Override
+  @SuppressWarnings("NonApiType") // the signature is YCSB's
   public Status scan(
       String table,
       String key,
