@@ -182,6 +182,8 @@ final class ScriptedTransport implements Transport {
     private final Listener<A> listener;
     private final BlockingQueue<M> sent = new LinkedBlockingQueue<>();
     private final AtomicInteger unconsumed = new AtomicInteger();
+    private final BlockingQueue<Runnable> networkTasks = new LinkedBlockingQueue<>();
+    private volatile boolean queuesNetworkTasks;
     private volatile boolean cancelled;
     private volatile boolean abandoned;
     private boolean alone;
@@ -198,6 +200,22 @@ final class ScriptedTransport implements Transport {
     @Override
     public void send(Supplier<M> message) {
       sent.add(message.get());
+    }
+
+    @Override
+    public boolean runOnNetworkThread(Runnable task) {
+      return queuesNetworkTasks && networkTasks.add(task);
+    }
+
+    /** Acts as if the stream had a network thread, which runs only in {@link #runNetworkTasks}. */
+    void queueNetworkTasks() {
+      queuesNetworkTasks = true;
+    }
+
+    void runNetworkTasks() {
+      while (!networkTasks.isEmpty()) {
+        networkTasks.remove().run();
+      }
     }
 
     @Override

@@ -190,6 +190,16 @@ public final class Completions {
     return unsettled;
   }
 
+  /** Returns whether more than one call is unsettled, or was settled in this step. */
+  boolean hasSeveralCalls() {
+    return unsettled + settled.size() > 1;
+  }
+
+  /** Returns whether the first call that this step has settled is synchronous. */
+  boolean wakesCaller() {
+    return !settled.isEmpty() && settled.get(0).isDirect();
+  }
+
   /** Returns whether any settled call still waits for its future to be completed. */
   boolean hasUndelivered() {
     return !deliveries.isEmpty();

@@ -21,6 +21,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -77,6 +78,9 @@ public final class Engine implements Connection.Owner {
   /** Whether a scan or a starting watch could time out, as of the last tick. */
   private boolean hasTimedStreams;
 
+  /** The connection whose network thread is about to send the queued calls; null if none is. */
+  private @Nullable Connection sendsSoon;
+
   public Engine(ClientSettings settings, Transport transport, long closeTimeoutNanos) {
     this.transport = transport;
     this.tuning = settings.tuning();
@@ -95,14 +99,14 @@ public final class Engine implements Connection.Owner {
             completions,
             leader,
             streams::add,
-            (change, consumed) -> step(now -> change.run(), false, consumed));
+            (change, consumed) -> step(now -> change.run(), () -> false, consumed));
     this.stale = new StaleGets(completions, leader, scans, () -> step(now -> {}));
     this.calls = new PendingCalls(completions, stale, tuning);
     this.ticks = new TickSchedule(completions, calls, stale, leader);
   }
 
   /**
-   * Accepts a call, which will be settled by its deadline. If nothing is in flight, the calling
+   * Accepts a call, which will be settled by its deadline. If no other call is pending, the calling
    * thread sends it. Calls made by callbacks are sent together when those callbacks have run. If
    * too many calls or bytes are pending, the call fails on the calling thread instead.
    */
@@ -126,7 +130,10 @@ public final class Engine implements Connection.Owner {
             calls.add(call);
           }
         },
-        completions.isDelivering() && !call.isDirect(),
+        () ->
+            call.isDirect()
+                ? !call.isStale() && leaveToNetworkThread()
+                : completions.isDelivering(),
         () -> {});
   }
 
@@ -252,7 +259,15 @@ public final class Engine implements Connection.Owner {
   }
 
   public void abandon(PendingCall<?> call, Failure why) {
-    step(now -> calls.fail(each -> each == call ? why : null, leader.connection()));
+    step(
+        now -> {
+          if (sendsSoon != null && !closed && call.isDirect()) {
+            // A thread that was already interrupted still sends a call that is due, such as a
+            // cleanup.
+            pump(now);
+          }
+          calls.fail(each -> each == call ? why : null, leader.connection());
+        });
   }
 
   /** Cancels a call, whose caller then completes the future. Returns false if already settled. */
@@ -281,7 +296,7 @@ public final class Engine implements Connection.Owner {
             stale.received(from, message, now);
           }
         },
-        false,
+        () -> from == leader.connection() && completions.wakesCaller() && leaveToNetworkThread(),
         consumed);
     if (message.hasWelcome()) {
       streams.forEach(StreamCall::beginIfDue);
@@ -351,23 +366,23 @@ public final class Engine implements Connection.Owner {
   }
 
   private void step(LongConsumer change) {
-    step(change, false, () -> {});
+    step(change, () -> false, () -> {});
   }
 
   /**
    * Runs one step: applies the change and sends due messages under the lock, then completes
    * futures.
    *
-   * @param deferSend whether to send queued calls only if they fill a batch
+   * @param deferSend whether to send queued calls only if they fill a batch; asked after the change
    * @param consumed lets the connection receive another message; see {@link Completions#deliver}
    */
-  private void step(LongConsumer change, boolean deferSend, Runnable consumed) {
+  private void step(LongConsumer change, BooleanSupplier deferSend, Runnable consumed) {
     List<PendingCall<?>> settled;
     lock.lock();
     try {
       long now = System.nanoTime();
       change.accept(now);
-      if (!closed && (!deferSend || calls.hasFullBatch())) {
+      if (!closed && (!deferSend.getAsBoolean() || calls.hasFullBatch())) {
         pump(now);
       }
       settled = completions.take();
@@ -382,6 +397,27 @@ public final class Engine implements Connection.Owner {
       lock.unlock();
     }
     completions.deliver(settled, consumed);
+  }
+
+  /**
+   * Lets the network thread form the next batches of synchronous callers. Nothing can be sent
+   * before that thread is free, and the threads that it wakes meanwhile tend to call again.
+   * Otherwise the first of them would each take a batch of their own, and the rest would wait a
+   * round trip.
+   *
+   * @return false if this step must send the queued calls itself
+   */
+  private boolean leaveToNetworkThread() {
+    Connection connection = leader.connection();
+    if (connection == null || !connection.isReady()) {
+      return false;
+    }
+    if (sendsSoon != connection
+        && completions.hasSeveralCalls()
+        && connection.runOnNetworkThread(() -> step(now -> sendsSoon = null))) {
+      sendsSoon = connection;
+    }
+    return sendsSoon == connection;
   }
 
   private void pump(long now) {

@@ -204,6 +204,11 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     stream.send(message);
   }
 
+  /** See {@link Transport.Stream#runOnNetworkThread}. */
+  public boolean runOnNetworkThread(Runnable task) {
+    return stream.runOnNetworkThread(task);
+  }
+
   /** Returns whether the request was sent on this stream and still awaits a response. */
   public boolean awaits(Object request) {
     return pending.containsKey(request);

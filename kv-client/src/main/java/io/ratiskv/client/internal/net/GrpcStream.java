@@ -187,6 +187,12 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
         });
   }
 
+  @Override
+  public boolean runOnNetworkThread(Runnable task) {
+    execute(task);
+    return true;
+  }
+
   private void write(ClientCall<M, A> to, M message) {
     to.sendMessage(message);
     if (!isDuplex()) {

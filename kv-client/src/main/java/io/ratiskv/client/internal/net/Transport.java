@@ -62,6 +62,16 @@ public interface Transport extends AutoCloseable {
     void send(Supplier<M> message);
 
     /**
+     * Queues a short task for the thread that sends this stream's messages. If that thread has
+     * ended, the task is dropped and the stream fails.
+     *
+     * @return false if the transport has no such thread, and so ignores the task
+     */
+    default boolean runOnNetworkThread(Runnable task) {
+      return false;
+    }
+
+    /**
      * Returns whether the stream still waits in this process for its turn to connect. It calls
      * {@link Listener#onProgress} just before that wait ends. Thread-safe.
      */
