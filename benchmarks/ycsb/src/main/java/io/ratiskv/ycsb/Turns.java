@@ -1,7 +1,6 @@
 package io.ratiskv.ycsb;
 
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.ExecutionException;
@@ -21,7 +20,7 @@ final class Turns {
   private final List<Line> lines = new ArrayList<>();
 
   @Option(names = "--warm-up", description = "The rounds that do not count.")
-  private int warmUp = 12;
+  private int warmUp = 9;
 
   @Option(names = "--rounds", description = "The measured rounds.")
   private int rounds = 9;
@@ -36,20 +35,29 @@ final class Turns {
   void run() throws ExecutionException, InterruptedException {
     checkAtLeast("--warm-up", warmUp, 0);
     checkAtLeast("--rounds", rounds, 1);
-    for (int round = 1; round <= warmUp + rounds; round++) {
-      System.err.printf("round %d of %d%n", round, warmUp + rounds);
+    for (int round = 0; round < warmUp; round++) {
+      System.err.printf("warm-up round %d of %d%n", round + 1, warmUp);
       for (Line line : lines) {
-        List<Cell> cells = new ArrayList<>(line.cells());
-        Collections.rotate(cells, round);
-        for (Cell cell : cells) {
-          long start = System.nanoTime();
-          long calls = cell.load().run(() -> System.nanoTime() - start < TURN_NANOS);
-          if (round > warmUp) {
-            cell.rates().add(calls * 1e9 / (double) (System.nanoTime() - start));
-          }
+        for (Cell cell : line.cells()) {
+          var unused = rate(cell.load());
         }
       }
     }
+    // One line at a time, so that none keeps paying for the garbage and the snapshots of another.
+    for (Line line : lines) {
+      System.err.println("measuring " + line.name());
+      for (int round = 0; round < rounds; round++) {
+        for (Cell cell : line.cells()) {
+          cell.rates().add(rate(cell.load()));
+        }
+      }
+    }
+  }
+
+  private static double rate(Load load) throws ExecutionException, InterruptedException {
+    long start = System.nanoTime();
+    long calls = load.run(() -> System.nanoTime() - start < TURN_NANOS);
+    return calls * 1e9 / (double) (System.nanoTime() - start);
   }
 
   static void checkAtLeast(String option, int value, int minimum) {
