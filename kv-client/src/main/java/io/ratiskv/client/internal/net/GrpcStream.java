@@ -106,7 +106,7 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
   }
 
   private void start() {
-    if (isQueued()) {
+    if (waitingIn != null) {
       listener.onProgress();
       waitingIn = null;
     }
@@ -130,7 +130,7 @@ final class GrpcStream<M, A> extends ClientCall.Listener<A> implements Stream<M>
 
   @Override
   public boolean isQueued() {
-    return waitingIn != null;
+    return waitingIn != null && !hasEnded;
   }
 
   @Override

@@ -143,7 +143,8 @@ final class Link {
 
   /** See {@link Transport.Stream#hasPolledSince}. Thread-safe. */
   boolean hasPolledSince(long nanos) {
-    if (polledNanos - nanos >= 0) {
+    // A dead loop never polls again, and a full heap can lose the report of its streams' failure.
+    if (polledNanos - nanos >= 0 || loop.isShuttingDown()) {
       return true;
     }
     long now = System.nanoTime();
