@@ -30,7 +30,7 @@ final class BadLinks implements ProcessSetting {
   public List<Fault> faults(ProcessCluster cluster) {
     return List.of(
         new ProcessFaults(cluster).killAny(),
-        cut("net-isolate-leader", cluster::leaderOrAny, network::isolate),
+        cut("net-isolate-leader", random -> cluster.processes().leader(), depose(cluster)),
         cut("net-isolate-any", cluster::any, network::isolate),
         cut("net-deaf-leader", cluster::leaderOrAny, network::dropIncoming),
         cut("net-mute-leader", cluster::leaderOrAny, network::dropOutgoing),
@@ -42,6 +42,17 @@ final class BadLinks implements ProcessSetting {
   /** Applies a fault to the links of one server. */
   private interface Cut {
     void of(String id) throws IOException;
+  }
+
+  /**
+   * Isolates a leader until another server has taken over. Followers need up to three election
+   * timeouts to notice, which is longer than the schedule holds a fault.
+   */
+  private Cut depose(ProcessCluster cluster) {
+    return id -> {
+      network.isolate(id);
+      cluster.awaitSuccessor(id);
+    };
   }
 
   private Fault cut(String name, ProcessFaults.Choice choice, Cut cut) {

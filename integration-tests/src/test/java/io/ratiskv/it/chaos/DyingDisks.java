@@ -30,9 +30,7 @@ final class DyingDisks implements ProcessSetting {
         random -> {
           ServerProcess leader = cluster.processes().leader();
           hung.add(FailingDisk.hanging(leader));
-          Eventually.until(
-              "another server takes over from " + leader.id(),
-              () -> cluster.processes().leaderNow().filter(now -> now != leader).isPresent());
+          cluster.awaitSuccessor(leader.id());
           return leader.id();
         },
         () -> {
