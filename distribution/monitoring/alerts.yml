@@ -33,10 +33,13 @@ groups:
         annotations:
           summary: '{{ or $labels.job "Ratis KV" }}: no server reports metrics'
       - alert: RatisKvNotReady
-        # A joining or rejoining server that a leader has reached has 30 minutes to catch up.
+        # A joining or rejoining server has 30 minutes to catch up, as long as it makes progress.
         expr: >-
           ratiskv_ready == 0
-          unless ((ratiskv_member == 0 and ratiskv_has_leader == 1) unless ratiskv_member offset 30m == 0)
+          unless (
+            (ratiskv_member == 0 unless ratiskv_member offset 30m == 0)
+            and (ratiskv_step_done_bytes != ratiskv_step_done_bytes offset 1m
+              or ratiskv_applied_index > ratiskv_applied_index offset 1m))
         for: 2m
         labels: {severity: page}
         annotations:

@@ -165,7 +165,8 @@ tests:
     input_series:
       - {series: 'ratiskv_ready{job="ratis-kv", instance="a"}', values: 1 0+0x20 1+0x40}
       - {series: 'ratiskv_member{job="ratis-kv", instance="a"}', values: 1 0+0x20 1+0x40}
-      - {series: 'ratiskv_has_leader{job="ratis-kv", instance="a"}', values: 1 0 1+0x60}
+      - {series: 'ratiskv_step_done_bytes{job="ratis-kv", instance="a"}', values: 0 0+100x7 50+100x5 0+0x40}
+      - {series: 'ratiskv_applied_index{job="ratis-kv", instance="a"}', values: 900 0+0x13 500+100x40}
     promql_expr_test:
       - expr: count_over_time(ALERTS{alertname="RatisKvNotReady", alertstate="firing"}[1h])
         eval_time: 1h
@@ -176,10 +177,24 @@ tests:
     input_series:
       - {series: 'ratiskv_ready{job="ratis-kv", instance="a"}', values: 0+0x10}
       - {series: 'ratiskv_member{job="ratis-kv", instance="a"}', values: 0+0x10}
-      - {series: 'ratiskv_has_leader{job="ratis-kv", instance="a"}', values: 0+0x10}
+      - {series: 'ratiskv_step_done_bytes{job="ratis-kv", instance="a"}', values: 0+0x10}
+      - {series: 'ratiskv_applied_index{job="ratis-kv", instance="a"}', values: 0+0x10}
     promql_expr_test:
       - expr: count(ALERTS{alertname="RatisKvNotReady", alertstate="firing"})
         eval_time: 2m
+        exp_samples: [{labels: '{}', value: 1}]
+
+  - name: RatisKvNotReady fires soon when the transfer to a joining server stalls
+    interval: 1m
+    input_series:
+      - {series: 'ratiskv_ready{job="ratis-kv", instance="a"}', values: 0+0x10}
+      - {series: 'ratiskv_member{job="ratis-kv", instance="a"}', values: 0+0x10}
+      - {series: 'ratiskv_has_leader{job="ratis-kv", instance="a"}', values: 1+0x10}
+      - {series: 'ratiskv_step_done_bytes{job="ratis-kv", instance="a"}', values: 0+100x4 400+0x10}
+      - {series: 'ratiskv_applied_index{job="ratis-kv", instance="a"}', values: 0+0x10}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="RatisKvNotReady", alertstate="firing"})
+        eval_time: 7m
         exp_samples: [{labels: '{}', value: 1}]
 
   - name: RatisKvNotReady fires when a rejoin does not end
@@ -187,7 +202,7 @@ tests:
     input_series:
       - {series: 'ratiskv_ready{job="ratis-kv", instance="a"}', values: 1 0+0x40}
       - {series: 'ratiskv_member{job="ratis-kv", instance="a"}', values: 1 0+0x40}
-      - {series: 'ratiskv_has_leader{job="ratis-kv", instance="a"}', values: 1 0 1+0x40}
+      - {series: 'ratiskv_step_done_bytes{job="ratis-kv", instance="a"}', values: 0 0+100x40}
     promql_expr_test:
       - expr: count(ALERTS{alertname="RatisKvNotReady", alertstate="firing"})
         eval_time: 35m

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.v1.LogEntry;
@@ -19,6 +20,7 @@ import io.ratiskv.service.config.TestHooks;
 import io.ratiskv.service.storage.DataFolderException;
 import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.SnapshotContent;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
@@ -188,6 +190,22 @@ class KvServerTest {
     server.close();
 
     assertThat(server.status().now().getReady()).isFalse();
+  }
+
+  @Test
+  void aLongStepShowsItsProgressInTheMetricsUntilItEnds() throws IOException {
+    try (KvServer server = KvServer.start(config(false), KvServerTest::fail)) {
+      try (SnapshotContent snapshot = server.status().raft().openSnapshot()) {
+        assertThat(snapshot.bytes().readNBytes(10)).hasSize(10);
+        assertThat(stepDoneBytes(server)).isEqualTo(10);
+      }
+      assertThat(stepDoneBytes(server)).isZero();
+    }
+  }
+
+  private static double stepDoneBytes(KvServer server) {
+    var metric = (GaugeSnapshot) server.metrics().scrape("ratiskv_step_done_bytes"::equals).get(0);
+    return metric.getDataPoints().get(0).getValue();
   }
 
   private static void fail(Fatal.Reason reason, String message, Throwable cause) {

@@ -23,6 +23,7 @@ import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.statemachine.EngineStatus;
+import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.SnapshotCounts;
 import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.core.KvState;
@@ -115,6 +116,11 @@ public record ServerGauges(
         "ratiskv_snapshot_index",
         "The log index of the newest snapshot; -1: none.",
         raft.snapshot());
+    LongSteps.Report step = server.raft().longStep();
+    out.add(
+        "ratiskv_step_done_bytes",
+        "The progress of the current long step, such as receiving a snapshot; 0: none.",
+        step == null ? 0 : step.doneBytes());
   }
 
   private void state(Values out, KvState state) {
