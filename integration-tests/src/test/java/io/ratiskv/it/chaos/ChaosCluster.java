@@ -2,6 +2,7 @@ package io.ratiskv.it.chaos;
 
 import io.ratiskv.client.LabNetwork;
 import io.ratiskv.client.ServerStatus;
+import io.ratiskv.it.Eventually;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +23,13 @@ interface ChaosCluster extends AutoCloseable {
 
   /** Returns the current leader, or empty while there is none. */
   Optional<String> leader();
+
+  /** Waits until a server other than {@code id} is the leader. */
+  default void awaitSuccessor(String id) {
+    Eventually.until(
+        "another server takes over from " + id,
+        () -> leader().filter(now -> !now.equals(id)).isPresent());
+  }
 
   /** Creates the faults for one run on this cluster. */
   List<Fault> faults();

@@ -32,6 +32,9 @@ final class ChaosRun {
 
   private static final Duration CALM = Duration.ofSeconds(2);
 
+  /** A run that lacks a required event continues until this many rounds are complete. */
+  private static final int MAX_ROUNDS = 4;
+
   /** The events that are counted or awaited only after all faults are healed. */
   private static final Set<Event> COUNTED_LATER =
       EnumSet.of(Event.RESTART, Event.SNAPSHOT_INSTALL, Event.SESSION_EXPIRED);
@@ -58,9 +61,7 @@ final class ChaosRun {
     this.duration = duration;
   }
 
-  /**
-   * Requires these events to occur for the run to pass. The run is extended for a while if needed.
-   */
+  /** Requires these events to occur. The run is extended by a few rounds of faults if needed. */
   ChaosRun requiring(Set<Event> events) {
     required = events;
     return this;
@@ -190,10 +191,9 @@ final class ChaosRun {
   private void strike(ChaosCluster cluster, Schedule schedule, LogWatch log) throws Exception {
     boolean left = AbandonedSession.leave(cluster);
     long end = System.nanoTime() + duration.toNanos();
-    long latest = end + Eventually.TIMEOUT.toNanos();
     while (System.nanoTime() - end < 0
         || (everyFault && !schedule.hasInjectedAll())
-        || (isRequiredEventMissing() && System.nanoTime() - latest < 0)) {
+        || (isRequiredEventMissing() && schedule.rounds() < MAX_ROUNDS)) {
       schedule.step();
       if (!log.found().isEmpty()) {
         throw new AssertionError("given up for what stands in the log");

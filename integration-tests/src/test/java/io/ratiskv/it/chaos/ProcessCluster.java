@@ -2,7 +2,6 @@ package io.ratiskv.it.chaos;
 
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.it.Engines;
-import io.ratiskv.it.Eventually;
 import io.ratiskv.it.chaos.Coverage.Event;
 import io.ratiskv.it.process.KvProcesses;
 import io.ratiskv.it.process.ServerProcess;
@@ -79,13 +78,6 @@ final class ProcessCluster implements ChaosCluster {
   ServerProcess leaderOrAny(Random random) {
     ServerProcess any = any(random);
     return processes.leaderNow().orElse(any);
-  }
-
-  /** Waits until a server other than {@code id} is the leader. */
-  void awaitSuccessor(String id) {
-    Eventually.until(
-        "another server takes over from " + id,
-        () -> leader().filter(now -> !now.equals(id)).isPresent());
   }
 
   ServerProcess any(Random random) {

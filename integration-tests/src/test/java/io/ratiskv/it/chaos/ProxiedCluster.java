@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -86,18 +87,20 @@ final class ProxiedCluster implements ChaosCluster {
         // Nothing to heal: the servers must replace the dropped connections themselves.
         new ScriptedFault(
             "connections-dropped", random -> servers.forgetAll() + " connections", () -> true),
-        kill("kill-leader", random -> leader().orElse(DOOR)),
-        kill("kill-relay", random -> DOOR),
-        kill("kill-any", random -> ids().get(random.nextInt(ids().size()))));
+        // A leader that returns at once could be elected again.
+        kill("kill-leader", random -> servers.leader(), this::awaitSuccessor),
+        kill("kill-relay", random -> DOOR, id -> {}),
+        kill("kill-any", random -> ids().get(random.nextInt(ids().size())), id -> {}));
   }
 
-  private Fault kill(String name, Function<Random, String> choice) {
+  private Fault kill(String name, Function<Random, String> choice, Consumer<String> afterKill) {
     List<String> down = new ArrayList<>();
     return new ScriptedFault(
         name,
         random -> {
           down.add(choice.apply(random));
           servers.kill(down.get(0));
+          afterKill.accept(down.get(0));
           return down.get(0);
         },
         () -> {

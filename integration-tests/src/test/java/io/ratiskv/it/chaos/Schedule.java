@@ -87,6 +87,11 @@ final class Schedule {
     return struck.size() == faults.size();
   }
 
+  /** Returns the number of complete rounds. */
+  int rounds() {
+    return struck.values().stream().mapToInt(Struck::times).sum() / faults.size();
+  }
+
   /** Returns a human-readable timeline of the faults. */
   List<String> lines() {
     return List.copyOf(lines);

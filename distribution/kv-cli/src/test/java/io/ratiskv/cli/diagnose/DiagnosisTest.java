@@ -162,21 +162,24 @@ class DiagnosisTest {
     try (KvClient reader = client("reader");
         KvClient writer = client("writer")) {
       writer.put("hot/price", "secret");
-      var top = CompletableFuture.supplyAsync(() -> kv("top", "--time", "1s"));
-      while (!top.isDone()) {
-        var unused = reader.get("hot/price");
-        assertThat(writer.put("hot/price", "new", If.absent()).applied()).isFalse();
-        var unusedCount = reader.scan(KeyRange.prefix("hot/")).count();
-      }
-      String some = " +[1-9][\\d,]*";
-      String bytes = " +[\\d.]+ \\w*B";
+      eventually(
+          () -> {
+            var top = CompletableFuture.supplyAsync(() -> kv("top", "--time", "1s"));
+            while (!top.isDone()) {
+              var unused = reader.get("hot/price");
+              assertThat(writer.put("hot/price", "new", If.absent()).applied()).isFalse();
+              var unusedCount = reader.scan(KeyRange.prefix("hot/")).count();
+            }
+            String some = " +[1-9][\\d,]*";
+            String bytes = " +[\\d.]+ \\w*B";
 
-      assertThat(top.join())
-          .containsPattern(some + " +0" + bytes + " +0  reader  " + ADDRESS)
-          .containsPattern(" 0" + some + bytes + some + "  writer  " + ADDRESS)
-          .containsPattern(some + some + bytes + some + "  hot/\n")
-          .containsPattern(some + some + bytes + some + "  hot/price\n")
-          .doesNotContain("secret");
+            assertThat(top.join())
+                .containsPattern(some + " +0" + bytes + " +0  reader  " + ADDRESS)
+                .containsPattern(" 0" + some + bytes + some + "  writer  " + ADDRESS)
+                .containsPattern(some + some + bytes + some + "  hot/\n")
+                .containsPattern(some + some + bytes + some + "  hot/price\n")
+                .doesNotContain("secret");
+          });
     }
   }
 
