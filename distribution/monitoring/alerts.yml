@@ -37,7 +37,7 @@ groups:
         expr: >-
           ratiskv_ready == 0
           unless (
-            (ratiskv_member == 0 unless ratiskv_member offset 30m == 0)
+            (ratiskv_member == 0 unless (ratiskv_member offset 30m == 0 and max_over_time(ratiskv_member[30m]) == 0))
             and (ratiskv_step_done_bytes != ratiskv_step_done_bytes offset 1m
               or ratiskv_applied_index > ratiskv_applied_index offset 1m))
         for: 2m
@@ -45,7 +45,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is not ready: no leader, stalled, far behind, or joining"
       - alert: RatisKvStalled
-        expr: ratiskv_apply_delay_seconds > 5
+        # A joining server applies nothing until it has loaded its snapshot. RatisKvNotReady covers it.
+        expr: ratiskv_apply_delay_seconds > 5 unless ratiskv_member == 0
         for: 15s
         labels: {severity: page}
         annotations:

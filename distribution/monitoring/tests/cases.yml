@@ -172,6 +172,17 @@ tests:
         eval_time: 1h
         exp_samples: []
 
+  - name: RatisKvNotReady stays quiet during a second rejoin half an hour after the first
+    interval: 1m
+    input_series:
+      - {series: 'ratiskv_ready{job="ratis-kv", instance="a"}', values: 0+0x10 1+0x14 0+0x10 1+0x30}
+      - {series: 'ratiskv_member{job="ratis-kv", instance="a"}', values: 0+0x10 1+0x14 0+0x10 1+0x30}
+      - {series: 'ratiskv_step_done_bytes{job="ratis-kv", instance="a"}', values: 0+100x10 0+0x14 0+100x10 0+0x30}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="RatisKvNotReady", alertstate="firing"}[1h])
+        eval_time: 1h
+        exp_samples: []
+
   - name: RatisKvNotReady fires soon when no leader reaches a joining server
     interval: 1m
     input_series:
@@ -212,10 +223,21 @@ tests:
     interval: 1m
     input_series:
       - {series: 'ratiskv_apply_delay_seconds{job="ratis-kv", instance="a"}', values: 6+0x30}
+      - {series: 'ratiskv_member{job="ratis-kv", instance="a"}', values: 1+0x30}
     promql_expr_test:
       - expr: count(ALERTS{alertname="RatisKvStalled", alertstate="firing"})
         eval_time: 20m
         exp_samples: [{labels: '{}', value: 1}]
+
+  - name: RatisKvStalled stays quiet while a rejoining server receives its snapshot
+    interval: 1m
+    input_series:
+      - {series: 'ratiskv_apply_delay_seconds{job="ratis-kv", instance="a"}', values: 0+60x10 0+0x20}
+      - {series: 'ratiskv_member{job="ratis-kv", instance="a"}', values: 0+0x10 1+0x20}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="RatisKvStalled", alertstate="firing"}[20m])
+        eval_time: 20m
+        exp_samples: []
 
   - name: RatisKvStalled stays quiet after a single pause
     interval: 1m
