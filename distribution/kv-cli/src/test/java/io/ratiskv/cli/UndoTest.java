@@ -275,6 +275,23 @@ class UndoTest {
   }
 
   @Test
+  void depositsBesideACompactAppendToALargeValueAreNotTakenForAnUndo() {
+    put("a", "100", "b", "100", "c", "x".repeat(140_000), "d", "100");
+    beginDamage();
+    kv.commit(
+        new Transaction()
+            .put(prefix + "a", "90")
+            .put(prefix + "b", "90")
+            .append(prefix + "c", "bad")
+            .put(prefix + "d", "120"));
+    String damage = damage("--compact");
+    kv.commit(new Transaction().increment(prefix + "a", 10).increment(prefix + "b", 10));
+
+    assertThat(undo(damage).exitCode()).isEqualTo(9);
+    assertThat(kv.get(prefix + "d").valueAsString()).isEqualTo("120");
+  }
+
+  @Test
   void aKeyThatAWrongTtlHasRemovedComesBack() {
     put("user", "anna");
     beginDamage();

@@ -40,7 +40,9 @@ final class EarlierUndo {
   /** Sets the keys that another writer has put back to {@link State#CHANGED_BACK}. */
   static void markOtherWriters(UndoPlan plan, UndoSteps steps, KeyStates states) {
     EarlierUndo earlier = new EarlierUndo(plan, states);
-    earlier.recognizeFileOrder();
+    if (!plan.hasCompactLine()) {
+      earlier.recognizeFileOrder();
+    }
     steps.forEachGroup(
         group -> {
           if (states.any(group, State.DAMAGED) && states.any(group, State.BACK)) {

@@ -66,6 +66,7 @@ final class UndoPlan {
   private Change[] lasts = {};
   private boolean[] lacksLine = {};
   private String epoch = "";
+  private boolean hasCompactLine;
 
   private UndoPlan(EarlierValues values) {
     this.values = values;
@@ -97,6 +98,7 @@ final class UndoPlan {
           number,
           "the epoch is %.40s, but that of the first line is %.40s".formatted(line.epoch(), epoch));
     }
+    hasCompactLine |= line.previousChecksum() != ChangeLine.NO_CHECKSUM;
     Header header =
         new Header(number, line.previousVersion(), line.expiryMillis(), line.previousChecksum());
     changes.add(new Change(line, values.add(header, line.previous().value())));
@@ -147,6 +149,11 @@ final class UndoPlan {
   /** Returns the epoch of the lines; empty if there are none. */
   String epoch() {
     return epoch;
+  }
+
+  /** Returns whether a line has only the appended bytes, which release 0.8.0 cannot read. */
+  boolean hasCompactLine() {
+    return hasCompactLine;
   }
 
   int keys() {
