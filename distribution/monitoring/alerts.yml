@@ -38,7 +38,7 @@ groups:
           ratiskv_ready == 0
           unless (
             (ratiskv_member == 0 unless (ratiskv_member offset 30m == 0 and max_over_time(ratiskv_member[30m]) == 0))
-            and (ratiskv_step_done_bytes != ratiskv_step_done_bytes offset 1m
+            and ((ratiskv_step_done_bytes > 0) != ratiskv_step_done_bytes offset 1m
               or ratiskv_applied_index > ratiskv_applied_index offset 1m))
         for: 2m
         labels: {severity: page}

@@ -201,7 +201,7 @@ tests:
       - {series: 'ratiskv_ready{job="ratis-kv", instance="a"}', values: 0+0x10}
       - {series: 'ratiskv_member{job="ratis-kv", instance="a"}', values: 0+0x10}
       - {series: 'ratiskv_has_leader{job="ratis-kv", instance="a"}', values: 1+0x10}
-      - {series: 'ratiskv_step_done_bytes{job="ratis-kv", instance="a"}', values: 0+100x4 400+0x10}
+      - {series: 'ratiskv_step_done_bytes{job="ratis-kv", instance="a"}', values: 0+100x4 400 0+0x10}
       - {series: 'ratiskv_applied_index{job="ratis-kv", instance="a"}', values: 0+0x10}
     promql_expr_test:
       - expr: count(ALERTS{alertname="RatisKvNotReady", alertstate="firing"})
