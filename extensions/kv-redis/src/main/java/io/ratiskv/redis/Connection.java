@@ -13,6 +13,7 @@ import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.nio.AbstractNioChannel.NioUnsafe;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.ratiskv.redis.Executor.Work;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -34,6 +35,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The size of a value is unknown until it arrives. So the number of concurrent reads follows the
  * size of recent replies, and a large reply that cannot be buffered is dropped and read again.
+ *
+ * <p>When the client closes its sending side, its complete commands still run, and the connection
+ * closes after the last reply.
  *
  * <p>Confined to the event loop.
  */
@@ -104,6 +108,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   /** Whether the connection closes once the pending replies have been sent. */
   private boolean isClosing;
 
+  private volatile boolean hasInputEnded;
   private boolean isAdvancing;
   private boolean willFlush;
 
@@ -132,6 +137,14 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
 
   boolean isOpen() {
     return channel.isActive();
+  }
+
+  /**
+   * Returns whether the connection is open although its input has ended. Only sending a reply shows
+   * whether the client still waits, or has given up and closed its socket. Thread-safe.
+   */
+  boolean mayBeAbandoned() {
+    return hasInputEnded && isOpen();
   }
 
   long id() {
@@ -205,6 +218,15 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext context) {
     advance();
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event instanceof ChannelInputShutdownEvent) {
+      hasInputEnded = true;
+      flushSoon();
+    }
+    context.fireUserEventTriggered(event);
   }
 
   /** Repeats the command whose reply has waited for the port's memory. */
@@ -438,7 +460,8 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
               willFlush = false;
               channel.flush();
               count();
-              if (isClosing && replies.isEmpty()) {
+              boolean startsNoMore = isClosing || (hasInputEnded && waiting.isEmpty());
+              if (startsNoMore && replies.isEmpty()) {
                 // Close only after the buffered replies have been sent.
                 channel
                     .writeAndFlush(Unpooled.EMPTY_BUFFER)

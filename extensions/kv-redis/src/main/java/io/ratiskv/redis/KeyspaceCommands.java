@@ -97,6 +97,9 @@ final class KeyspaceCommands {
 
   private static CompletableFuture<Listings.Page> list(
       Connection connection, Scan scan, Glob glob, long pageBytes) {
-    return connection.server().listings().list(scan, glob, pageBytes, connection::isOpen);
+    return connection
+        .server()
+        .listings()
+        .list(scan, glob, pageBytes, connection::isOpen, connection::mayBeAbandoned);
   }
 }

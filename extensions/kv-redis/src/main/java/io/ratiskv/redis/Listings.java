@@ -28,8 +28,12 @@ final class Listings {
   private final long maxReplyBytes;
   private long sharedBytes;
 
-  /** Completes when the last large listing has ended. A connection has at most one. */
-  private CompletableFuture<?> lastTurn = CompletableFuture.completedFuture(true);
+  /** The large listings that wait. A connection has at most one. */
+  private final List<Turn> turns = new ArrayList<>();
+
+  private boolean isTurnRunning;
+
+  private record Turn(BooleanSupplier yields, CompletableFuture<Boolean> start) {}
 
   /**
    * The result of a listing.
@@ -64,8 +68,10 @@ final class Listings {
    *
    * @param pageBytes the listing ends with the key that exceeds this size
    * @param isWanted whether the client is still connected
+   * @param yields whether later listings go first, because the client may have given up
    */
-  CompletableFuture<Page> list(Scan scan, Glob glob, long pageBytes, BooleanSupplier isWanted) {
+  CompletableFuture<Page> list(
+      Scan scan, Glob glob, long pageBytes, BooleanSupplier isWanted, BooleanSupplier yields) {
     Supplier<CompletableFuture<Page>> alone =
         () ->
             isWanted.getAsBoolean()
@@ -76,14 +82,34 @@ final class Listings {
         .exceptionallyCompose(
             failure ->
                 failure instanceof OutgrownException
-                    ? inTurn(alone)
+                    ? inTurn(yields, alone)
                     : CompletableFuture.failedFuture(failure));
   }
 
-  private CompletableFuture<Page> inTurn(Supplier<CompletableFuture<Page>> listing) {
-    CompletableFuture<Page> page = lastTurn.thenComposeAsync(ended -> listing.get(), loop);
-    lastTurn = page.handle((result, failure) -> true);
-    return page;
+  private CompletableFuture<Page> inTurn(
+      BooleanSupplier yields, Supplier<CompletableFuture<Page>> listing) {
+    Turn turn = new Turn(yields, new CompletableFuture<>());
+    turns.add(turn);
+    if (!isTurnRunning) {
+      startNextTurn();
+    }
+    return turn.start
+        .thenComposeAsync(started -> listing.get(), loop)
+        .whenComplete((page, failure) -> startNextTurn());
+  }
+
+  /** Starts the oldest turn that does not yield, or else the oldest. */
+  private void startNextTurn() {
+    isTurnRunning = !turns.isEmpty();
+    if (isTurnRunning) {
+      Turn next =
+          turns.stream()
+              .filter(turn -> !turn.yields.getAsBoolean())
+              .findFirst()
+              .orElse(turns.get(0));
+      turns.remove(next);
+      next.start.complete(true);
+    }
   }
 
   /** One attempt at a listing. */

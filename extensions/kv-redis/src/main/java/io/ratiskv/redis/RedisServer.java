@@ -23,6 +23,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
@@ -101,6 +102,7 @@ public final class RedisServer implements AutoCloseable {
             .channel(NioServerSocketChannel.class)
             .option(ChannelOption.SO_BACKLOG, BACKLOG)
             .childOption(ChannelOption.TCP_NODELAY, true)
+            .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
             .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, Connection.UNSENT)
             .childHandler(
                 new ChannelInitializer<Channel>() {
@@ -145,7 +147,7 @@ public final class RedisServer implements AutoCloseable {
   }
 
   private void connect(Channel channel) {
-    if (connections.size() >= MAX_CONNECTIONS || !admits.getAsBoolean()) {
+    if (!tryAdmit() && !(closeOldestAbandoned() && tryAdmit())) {
       channel
           .writeAndFlush(
               ByteBufUtil.writeAscii(channel.alloc(), "-ERR max number of clients reached\r\n"))
@@ -156,6 +158,28 @@ public final class RedisServer implements AutoCloseable {
     connections.add(channel);
     lastId++;
     channel.pipeline().addLast(new CommandReader(), new Connection(this, channel, lastId));
+  }
+
+  private boolean tryAdmit() {
+    return connections.size() < MAX_CONNECTIONS && admits.getAsBoolean();
+  }
+
+  /**
+   * Closes a connection that may be abandoned, and returns whether there was one. Clients that time
+   * out and reconnect during an outage would otherwise fill the port.
+   */
+  private boolean closeOldestAbandoned() {
+    Optional<Connection> oldest =
+        handlers().filter(Connection::mayBeAbandoned).min(Comparator.comparingLong(Connection::id));
+    oldest.ifPresent(
+        connection -> {
+          warn(
+              "Closed the connection from {} before its last reply: its input has ended, and the"
+                  + " port is at its limit of connections",
+              connection.address());
+          connection.close();
+        });
+    return oldest.isPresent();
   }
 
   /** Returns the address on which the server listens. */

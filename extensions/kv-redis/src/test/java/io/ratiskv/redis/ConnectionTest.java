@@ -61,6 +61,42 @@ class ConnectionTest {
     }
   }
 
+  /** Like {@link #replies}, but closes the sending side after the text, as socat does. */
+  private static String repliesToScript(String sent) throws IOException {
+    try (Socket socket = connect()) {
+      socket.setSoTimeout(30_000);
+      socket.getOutputStream().write(sent.getBytes(US_ASCII));
+      socket.shutdownOutput();
+      return new String(socket.getInputStream().readAllBytes(), US_ASCII);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 20, Connection.MAX_PENDING})
+  void aScriptThatClosesItsSendingSideReceivesEveryReply(int blocks) throws IOException {
+    StringBuilder expected = new StringBuilder();
+    for (int count = 1; count <= blocks; count++) {
+      expected.append("+OK\r\n+QUEUED\r\n*1\r\n:").append(count).append("\r\n");
+    }
+    String block = "MULTI\r\nINCR blocks" + blocks + "\r\nEXEC\r\n";
+    assertThat(repliesToScript(block.repeat(blocks))).isEqualTo(expected.toString());
+  }
+
+  @Test
+  void repliesThatExceedTheBuffersAreSentAfterTheEndOfTheInput() throws IOException {
+    String value = "$500000\r\n" + "x".repeat(500_000) + "\r\n";
+    String script = "*3\r\n$3\r\nSET\r\n$4\r\nlong\r\n" + value + "GET long\r\n".repeat(40);
+    assertThat(repliesToScript(script).length())
+        .isEqualTo("+OK\r\n".length() + 40 * value.length());
+  }
+
+  @Test
+  void anUnfinishedCommandOrBlockAtTheEndOfTheInputHasNoEffect() throws IOException {
+    assertThat(repliesToScript("SET whole 1\r\nSET whole 2")).isEqualTo("+OK\r\n");
+    assertThat(repliesToScript("MULTI\r\nSET whole 3\r\n")).isEqualTo("+OK\r\n+QUEUED\r\n");
+    assertThat(repliesToScript("GET whole\r\n")).isEqualTo("$1\r\n1\r\n");
+  }
+
   @Test
   void inlineCommandsAreAccepted() throws IOException {
     assertThat(replies("\r\nSET typed  1\r\nget typed\r\nquit\r\nget typed\r\n"))

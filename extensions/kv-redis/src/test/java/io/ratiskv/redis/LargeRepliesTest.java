@@ -7,8 +7,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.Scan;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -209,7 +212,10 @@ class LargeRepliesTest extends RedisPort {
           loop.submit(
                   () ->
                       IntStream.range(0, 6)
-                          .mapToObj(i -> listings.list(all, Glob.ALL, Long.MAX_VALUE, () -> i > 0))
+                          .mapToObj(
+                              i ->
+                                  listings.list(
+                                      all, Glob.ALL, Long.MAX_VALUE, () -> i > 0, () -> i % 2 == 1))
                           .toList())
               .get();
 
@@ -320,7 +326,7 @@ class LargeRepliesTest extends RedisPort {
   }
 
   @Test
-  void aClientThatDisconnectsGivesUpItsTurn() throws IOException {
+  void aClientThatDisconnectsDoesNotBlockTheNextTurn() throws IOException {
     String mget = largeMget();
     try (RedisServer small = new RedisServer(client(), ANY_PORT, 16 << 20);
         Socket first = send(small, mget)) {
@@ -328,12 +334,31 @@ class LargeRepliesTest extends RedisPort {
       Socket gone = send(small, mget);
       await().until(() -> small.replyTurns().size() == 1);
       gone.close();
-      await().until(() -> small.replyTurns().size() == 0);
 
       try (Socket next = send(small, mget)) {
         expectValues(first);
         expect(next, "*20\r\n");
         expectValues(next);
+        await().until(() -> small.connections() == 2);
+      }
+    }
+  }
+
+  @Test
+  void aClientThatGaveUpDuringAnOutageLeavesItsPlaceToANewOne() throws IOException {
+    KvClientBuilder unreachable =
+        KvClient.builder()
+            .endpoints("127.0.0.1:" + FreePorts.next(1).get(0))
+            .timeout(Duration.ofSeconds(3));
+    Semaphore one = new Semaphore(1);
+    try (RedisServer port =
+        RedisServer.start(unreachable, ANY_PORT, one::tryAcquire, one::release)) {
+      send(port, "GET key").close();
+      await()
+          .until(
+              () -> port.commands() == 1 && port.handlers().allMatch(Connection::mayBeAbandoned));
+      try (Socket next = send(port, "PING")) {
+        expect(next, "+PONG\r\n");
       }
     }
   }
