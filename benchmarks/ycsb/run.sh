@@ -48,7 +48,17 @@ done
 data=$(mktemp -d "$here/target/data.XXXXXX")
 servers=()
 trap 'kill "${servers[@]}" || true; wait; rm -rf "$data"' EXIT
-"$kv" dev --processes --engine "${ENGINE:-memory}" --data "$data/kv" --port "$port" > "$here/target/kv.log" 2>&1 &
+
+# Intercepting an fsync has a small cost of its own, so it happens only on request.
+wrapper=(env)
+if [[ " $*" == *" --fsync-delays"* ]]; then
+  cc -O2 -pthread -o "$here/target/slowsync" "$root/benchmarks/network/slowsync.c"
+  head -c 4 /dev/zero > "$data/delay"
+  wrapper=("$here/target/slowsync" "$data/delay")
+  set -- --slowsync-file "$data/delay" "$@"
+fi
+
+"${wrapper[@]}" "$kv" dev --processes --engine "${ENGINE:-memory}" --data "$data/kv" --port "$port" > "$here/target/kv.log" 2>&1 &
 servers+=($!)
 options=(--endpoints "$(addresses "$port")")
 "$kv" status "${options[@]}" --wait 2m > /dev/null
@@ -58,7 +68,7 @@ if [[ $main == Ycsb ]]; then
   IFS=, read -ra clients <<< "${options[3]}"
   IFS=, read -ra peers <<< "$(addresses $((port + 6)) http://)"
   for i in 0 1 2; do
-    etcd --name "e$i" --data-dir "$data/e$i" --quota-backend-bytes $((8 << 30)) --logger zap --log-level error \
+    "${wrapper[@]}" etcd --name "e$i" --data-dir "$data/e$i" --quota-backend-bytes $((8 << 30)) --logger zap --log-level error \
       --listen-client-urls "${clients[i]}" --advertise-client-urls "${clients[i]}" \
       --listen-peer-urls "${peers[i]}" --initial-advertise-peer-urls "${peers[i]}" \
       --initial-cluster "e0=${peers[0]},e1=${peers[1]},e2=${peers[2]}" > "$here/target/etcd$i.log" 2>&1 &

@@ -33,6 +33,11 @@ final class Turns {
 
   /** Runs all rounds, and reports the progress on standard error. */
   void run() throws ExecutionException, InterruptedException {
+    run(() -> {});
+  }
+
+  /** Like {@link #run()}, and runs a task between the warm-up and the measurement. */
+  void run(Runnable afterWarmUp) throws ExecutionException, InterruptedException {
     checkAtLeast("--warm-up", warmUp, 0);
     checkAtLeast("--rounds", rounds, 1);
     for (int round = 0; round < warmUp; round++) {
@@ -43,6 +48,7 @@ final class Turns {
         }
       }
     }
+    afterWarmUp.run();
     // One line at a time, so that none keeps paying for the garbage and the snapshots of another.
     for (Line line : lines) {
       System.err.println("measuring " + line.name());
