@@ -283,6 +283,7 @@ class ArchitectureTest {
           .resideInAnyPackage(
               "io.ratiskv.redis..",
               "io.ratiskv.client",
+              "io.ratiskv.internal",
               "java..",
               "io.netty..",
               "org.slf4j..",

@@ -36,7 +36,7 @@ class ReadIndexIT {
 
   /**
    * Asserts that reads add no log entry. Retries, because after a slow leadership check on a busy
-   * machine, reads use barrier entries for a second.
+   * machine, reads use barrier entries until one succeeds.
    */
   private void readWithoutAnEntry(KvClient kv) {
     Eventually.eventually(

@@ -2,6 +2,7 @@ package io.ratiskv.client;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.client.internal.engine.ReadOrder;
 import io.ratiskv.client.internal.stream.ScanCall;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.WatchRequest;
@@ -18,7 +19,8 @@ import java.util.function.Supplier;
  *
  * <p>Writes are applied in call order, and at most once even if they are retried. A get sees every
  * earlier write of this client, acknowledged or not, and may also see later writes. Concurrent
- * calls from different threads are ordered arbitrarily.
+ * calls from different threads are ordered arbitrarily, so a get does not wait for a write of
+ * {@link KvClient} that still blocks another thread.
  *
  * <p>Each future completes with a result or an unwrapped {@link KvException}, no later than a few
  * tens of milliseconds after the timeout (for {@link #deleteRange}, the timeout of each request).
@@ -60,6 +62,10 @@ public final class AsyncKvClient implements AutoCloseable {
   public AsyncKvClient withTimeout(Duration timeout) {
     long nanos = KvClientBuilder.positiveNanos(timeout, "timeout");
     return new AsyncKvClient(calls.withTimeout(nanos), closeTimeoutNanos, readViews);
+  }
+
+  AsyncKvClient withReadOrder(ReadOrder order) {
+    return new AsyncKvClient(calls.withReadOrder(order), closeTimeoutNanos, readViews);
   }
 
   /** Returns the executor that runs this client's callbacks. */

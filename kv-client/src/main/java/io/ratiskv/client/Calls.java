@@ -8,6 +8,7 @@ import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.engine.ClientThreads;
 import io.ratiskv.client.internal.engine.Engine;
 import io.ratiskv.client.internal.engine.PendingCall;
+import io.ratiskv.client.internal.engine.ReadOrder;
 import io.ratiskv.client.internal.stream.ScanCall;
 import io.ratiskv.client.internal.stream.StreamCall;
 import io.ratiskv.protocol.v1.ScanReply;
@@ -61,6 +62,7 @@ final class Calls {
   private final Shared shared;
   private final long timeoutNanos;
   private final boolean direct;
+  private final ReadOrder readOrder;
   private final ReadCalls reads;
   private final WriteCalls writes;
 
@@ -71,21 +73,34 @@ final class Calls {
    *     application code, so any thread may do it
    */
   Calls(Shared shared, long timeoutNanos, boolean direct) {
+    this(shared, timeoutNanos, direct, ReadOrder.AFTER_CONTINUED_WRITES);
+  }
+
+  private Calls(Shared shared, long timeoutNanos, boolean direct, ReadOrder readOrder) {
     this.engine = shared.engine();
     this.shared = shared;
     this.timeoutNanos = timeoutNanos;
     this.direct = direct;
+    this.readOrder = readOrder;
     this.reads = new ReadCalls(this, timeoutNanos, direct);
     this.writes = new WriteCalls(this, timeoutNanos, direct);
   }
 
   Calls withTimeout(long nanos) {
-    return new Calls(shared, nanos, direct);
+    return new Calls(shared, nanos, direct, readOrder);
+  }
+
+  Calls withReadOrder(ReadOrder order) {
+    return new Calls(shared, timeoutNanos, direct, order);
+  }
+
+  ReadOrder readOrder() {
+    return readOrder;
   }
 
   /** Returns a view for the blocking client, whose futures bypass the callback executor. */
   Calls direct() {
-    return new Calls(shared, timeoutNanos, true);
+    return new Calls(shared, timeoutNanos, true, readOrder);
   }
 
   ReadCalls reads() {

@@ -1,5 +1,6 @@
 package io.ratiskv.client;
 
+import io.ratiskv.client.internal.engine.ReadOrder;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.client.internal.net.NetworkThreads;
 import io.ratiskv.client.internal.stream.ScanCall;
@@ -37,6 +38,16 @@ final class ClientOperatorCalls extends OperatorCalls<KvClient, KvAdmin> {
     } finally {
       call.close();
     }
+  }
+
+  @Override
+  public KvClient withIndependentReads(KvClient client) {
+    return new KvClient(client.async().withReadOrder(ReadOrder.AFTER_ABANDONED_WRITES));
+  }
+
+  @Override
+  public void orderReads(KvClient client) {
+    client.async().calls().engine().orderReads();
   }
 
   @Override

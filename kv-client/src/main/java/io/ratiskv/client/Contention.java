@@ -106,6 +106,10 @@ final class Contention implements AutoCloseable {
     } catch (InterruptedException e) {
       throw deadline.interrupted(e);
     }
+    if (!used.equals(Footprint.NONE)) {
+      // A turn is passed on while its commit is in flight.
+      deadline.followAllWrites();
+    }
     attemptStartNanos += deadline.nanoTime() - start;
   }
 

@@ -291,6 +291,10 @@ final class KeptLease implements Lease, Releasable<Transaction> {
     }
     renewal.cancel(false);
     if (isKnownClosed) {
+      if (needsRelease.get()) {
+        // This caller continues while another one still waits for the close.
+        calls.engine().orderReads();
+      }
       lost.cancel(false);
       return Optional.empty();
     }

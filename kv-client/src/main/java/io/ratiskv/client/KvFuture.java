@@ -149,7 +149,20 @@ public final class KvFuture<T> extends CompletableFuture<T> {
    * continues.
    */
   void awaitUninterruptibly(Duration maxWait) {
-    long nanos = Math.max(0, TimeUnit.NANOSECONDS.convert(maxWait));
+    waitAtMost(TimeUnit.NANOSECONDS.convert(maxWait));
+    stopWaiting();
+  }
+
+  /** Throws the call's failure, or lets a pending write precede the caller's next gets. */
+  private void stopWaiting() {
+    if (isDone()) {
+      awaitUninterruptibly();
+    } else {
+      engine.orderReads();
+    }
+  }
+
+  private void waitAtMost(long nanos) {
     long start = System.nanoTime();
     boolean interrupted = false;
     for (long left = nanos; left > 0 && !isDone(); left = nanos - (System.nanoTime() - start)) {
@@ -164,9 +177,6 @@ public final class KvFuture<T> extends CompletableFuture<T> {
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
-    if (isDone()) {
-      awaitUninterruptibly();
-    }
   }
 
   /** Waits like {@link #awaitUninterruptibly(Duration)}, but shares its timeout in an outage. */
@@ -176,11 +186,9 @@ public final class KvFuture<T> extends CompletableFuture<T> {
     for (long left = nanos;
         left > 0 && !isDone() && engine.mayAwaitRelease(requireNonNull(call));
         left = nanos - (System.nanoTime() - start)) {
-      awaitUninterruptibly(Duration.ofNanos(Math.min(left, OUTAGE_CHECK_NANOS)));
+      waitAtMost(Math.min(left, OUTAGE_CHECK_NANOS));
     }
-    if (isDone()) {
-      awaitUninterruptibly();
-    }
+    stopWaiting();
   }
 
   /** Waits for the result of a synchronous call. An interrupt fails the call. */

@@ -31,7 +31,8 @@ final class ReadCalls {
     List<ByteString> keys = List.of(ByteString.copyFrom(key));
     calls.plainReads().addKeys(keys);
     PendingRead call = new PendingRead(keys, timeoutNanos, direct);
-    return calls.submit(Kind.GET, call, results -> new GetResult(results.get(0)));
+    return calls.submit(
+        Kind.GET, call.inOrder(calls.readOrder()), results -> new GetResult(results.get(0)));
   }
 
   /** Starts a stale get, which no listener or tracer sees. */
@@ -95,7 +96,7 @@ final class ReadCalls {
     }
     return calls.submit(
         kind,
-        call,
+        call.inOrder(calls.readOrder()),
         all -> {
           List<GetResult> results =
               all.stream().map(one -> new GetResult(one, call.droppedValues())).toList();

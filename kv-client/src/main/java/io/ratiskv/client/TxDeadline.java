@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.ratiskv.client.CallListener.Kind;
 import io.ratiskv.client.internal.Failure;
+import io.ratiskv.client.internal.engine.ReadOrder;
 import io.ratiskv.protocol.v1.Transaction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -26,9 +27,9 @@ final class TxDeadline {
 
   private final LongSupplier clock;
   private final long startNanos;
-  private final Calls calls;
   private final String call;
   private final Supplier<String> problem;
+  private Calls calls;
   private int conflicts;
   private String lastConflict = "";
   private long commitNanos;
@@ -145,6 +146,11 @@ final class TxDeadline {
       throw timedOut("no time was left for the next request");
     }
     return calls.withTimeout(left);
+  }
+
+  /** Makes the later gets of {@link #calls} see the commits of the client's other threads. */
+  void followAllWrites() {
+    calls = calls.withReadOrder(ReadOrder.AFTER_ALL_WRITES);
   }
 
   /** Adds the earlier conflicts, if any, to the timeout of a read. */

@@ -122,7 +122,7 @@ final class TxReader {
     wantsView = !hasFinished && (!isRetryCheap || ++unfinishedAttempts % ATTEMPTS_BEFORE_VIEW == 0);
   }
 
-  /** Makes the next read see all writes that the client has sent so far. */
+  /** Makes the next read linearizable, so that it sees the writes called before it. */
   void expire() {
     followsWrites = false;
     isUsable = false;

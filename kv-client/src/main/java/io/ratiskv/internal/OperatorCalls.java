@@ -8,8 +8,8 @@ import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls that only the {@code kv} command makes; not part of the API. They throw the client's
- * exceptions.
+ * The calls that only the {@code kv} command and the Redis port make; not part of the API. They
+ * throw the client's exceptions.
  *
  * @param <C> the type of the blocking client
  * @param <A> the type of the admin client
@@ -38,6 +38,16 @@ public abstract class OperatorCalls<C, A> {
    * the value instead.
    */
   public abstract void scanSizes(C client, String prefix, Consumer<Entry> entries);
+
+  /**
+   * Returns a view whose gets do not follow asynchronous writes, for a client whose callers are
+   * independent. They still follow the writes that have timed out, and those before {@link
+   * #orderReads}.
+   */
+  public abstract C withIndependentReads(C client);
+
+  /** Makes all later gets of a client see its writes so far. */
+  public abstract void orderReads(C client);
 
   /** Opens a connection whose calls the server at the endpoint serves itself. */
   public abstract AdminConnection connect(A admin, String endpoint);

@@ -54,6 +54,14 @@ public interface Raft {
   /** Reads the state if this log index is applied; see {@link AppliedState#readAt}. */
   boolean readAt(long index, Consumer<KvState> reader);
 
+  /**
+   * Reads the state now or when this log index is applied, or else returns false; see {@link
+   * AppliedState#readOnceApplied}.
+   */
+  default boolean readOnceApplied(long index, Consumer<KvState> reader) {
+    return readAt(index, reader);
+  }
+
   /** Runs a task unless an entry is being applied; see {@link AppliedState#tryBetweenEntries}. */
   boolean tryBetweenEntries(Runnable task);
 

@@ -2,6 +2,9 @@ package io.ratiskv.statemachine;
 
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
+import java.util.Comparator;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -12,6 +15,10 @@ import java.util.function.LongSupplier;
  * other threads read it between two entries. Any thread may call the public methods.
  */
 public final class AppliedState {
+  static final int MAX_WAITING_READERS = 1024;
+
+  private record WaitingReader(long index, Consumer<KvState> reader) {}
+
   private final LongSupplier appliedIndex;
 
   /** Held while an entry is applied, and during {@link #readAt}. */
@@ -33,6 +40,10 @@ public final class AppliedState {
 
   /** When the last entry was applied or a snapshot was loaded, by {@link System#nanoTime}. */
   private volatile long appliedNanos = System.nanoTime();
+
+  /** Guarded by {@link #applying}. */
+  private final Queue<WaitingReader> waiting =
+      new PriorityQueue<>(Comparator.comparingLong(WaitingReader::index));
 
   AppliedState(LongSupplier appliedIndex) {
     this.appliedIndex = appliedIndex;
@@ -95,6 +106,24 @@ public final class AppliedState {
   }
 
   /**
+   * Like {@link #readAt}, but if {@code index} is not applied yet, the applying thread calls {@code
+   * reader} after that entry. If the server stops first, it is never called.
+   *
+   * @return false if there is no state, or {@value #MAX_WAITING_READERS} readers are waiting
+   */
+  public boolean readOnceApplied(long index, Consumer<KvState> reader) {
+    applying.lock();
+    try {
+      return readAt(index, reader)
+          || (isIntact()
+              && waiting.size() < MAX_WAITING_READERS
+              && waiting.add(new WaitingReader(index, reader)));
+    } finally {
+      applying.unlock();
+    }
+  }
+
+  /**
    * Runs a task while no entry is applied, unless that would mean waiting; then returns false. The
    * task's calls of {@link #readAt} therefore never wait. The rules of that method apply.
    */
@@ -142,6 +171,15 @@ public final class AppliedState {
   /** Records that an entry starts to be applied. The caller must hold the lock. */
   void entryStarted() {
     appliedNanos = System.nanoTime();
+  }
+
+  /** Calls the readers that have waited for the applied index. The caller must hold the lock. */
+  void entryEnded() {
+    while (!waiting.isEmpty()
+        && isIntact()
+        && waiting.element().index <= appliedIndex.getAsLong()) {
+      waiting.remove().reader.accept(state);
+    }
   }
 
   /** Records that an entry has failed, which ends all reads. The caller must hold the lock. */

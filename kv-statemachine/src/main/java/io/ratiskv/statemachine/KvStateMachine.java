@@ -298,6 +298,7 @@ public final class KvStateMachine extends BaseStateMachine {
       applied.state().apply(entry.getTerm(), entry.getIndex(), bytes, listener);
       scheduler.count(bytes.length, System.nanoTime() - applied.appliedNanos());
       updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
+      applied.entryEnded();
     } catch (RuntimeException | Error e) {
       applied.entryFailed();
       fatal.halt(
@@ -320,6 +321,7 @@ public final class KvStateMachine extends BaseStateMachine {
     try {
       beginWithoutSnapshot();
       super.notifyTermIndexUpdated(term, index);
+      applied.entryEnded();
     } finally {
       applying.unlock();
     }

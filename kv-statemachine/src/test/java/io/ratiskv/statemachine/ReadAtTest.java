@@ -48,6 +48,30 @@ class ReadAtTest {
   }
 
   @Test
+  void aReaderCanWaitForItsIndexEvenIfThatIsOneOfRatissOwnEntries() {
+    apply(1);
+    List<String> seen = new ArrayList<>();
+    machine.applied().readOnceApplied(3, state -> seen.add("third"));
+    machine.applied().readOnceApplied(2, state -> seen.add(state.sessions() + " sessions"));
+    assertThat(seen).isEmpty();
+
+    apply(2);
+    assertThat(seen).containsExactly("2 sessions");
+    machine.notifyTermIndexUpdated(1, 3);
+    assertThat(seen).containsExactly("2 sessions", "third");
+  }
+
+  @Test
+  void theWaitingReadersAreBounded() {
+    apply(1);
+    for (int i = 0; i < AppliedState.MAX_WAITING_READERS; i++) {
+      assertThat(machine.applied().readOnceApplied(2, state -> fail())).isTrue();
+    }
+
+    assertThat(machine.applied().readOnceApplied(2, state -> fail())).isFalse();
+  }
+
+  @Test
   void noEntryIsAppliedDuringARead() throws Exception {
     apply(1);
     CountDownLatch reading = new CountDownLatch(1);

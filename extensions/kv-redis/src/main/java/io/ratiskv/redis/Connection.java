@@ -109,6 +109,13 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   private boolean isClosing;
 
   private volatile boolean hasInputEnded;
+
+  /**
+   * Whether a write has started since there was last no pending reply. Otherwise reads need not
+   * wait for any write. Reads of the two kinds never overlap, because they would lose their order.
+   */
+  private boolean followsWrites;
+
   private boolean isAdvancing;
   private boolean willFlush;
 
@@ -224,9 +231,17 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
     if (event instanceof ChannelInputShutdownEvent) {
       hasInputEnded = true;
+      leavePendingWrites();
       flushSoon();
     }
     context.fireUserEventTriggered(event);
+  }
+
+  /** A client that does not wait for its replies may read its writes on another connection. */
+  private void leavePendingWrites() {
+    if (followsWrites && !replies.isEmpty()) {
+      server.executor().orderReads();
+    }
   }
 
   /** Repeats the command whose reply has waited for the port's memory. */
@@ -312,6 +327,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
 
   private void start(Call call) {
     mustBeFirst = false;
+    followsWrites = isWrite(call) || (followsWrites && !replies.isEmpty());
     if (repeats > 0) {
       repeats--;
     } else {
@@ -413,7 +429,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
         return command.own().run(this, call);
       }
       Work work = new Work(List.of(call), Map.of(), false);
-      CompletableFuture<Reply> reply = server.executor().executeNow(work);
+      CompletableFuture<Reply> reply = server.executor().executeNow(work, followsWrites);
       isBlocked = reply == null;
       return reply == null ? server.executor().executeInRound(work) : reply;
     } catch (RuntimeException e) {
@@ -480,6 +496,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
+    leavePendingWrites();
     waiting.clear();
     replies.forEach(started -> started.isDropped = true);
     replies.clear();

@@ -7,10 +7,12 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.netty.channel.EventLoopGroup;
 import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.GetResult;
+import io.ratiskv.client.KvClient;
 import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.OverloadedException;
 import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.TransactionResult;
+import io.ratiskv.internal.OperatorCalls;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -44,7 +46,12 @@ import org.jspecify.annotations.Nullable;
 final class Executor {
   private static final long MAX_SECONDS = 10;
 
+  private final OperatorCalls<KvClient, ?> internals = OperatorCalls.get();
   private final AsyncKvClient kv;
+
+  /** A view of the same client, whose gets wait for no connection's pending write. */
+  private final KvClient independent;
+
   private final EventLoopGroup loop;
   private final ReplyBudget budget;
 
@@ -110,15 +117,24 @@ final class Executor {
     }
   }
 
-  Executor(AsyncKvClient kv, EventLoopGroup loop, ReplyBudget budget) {
+  Executor(KvClient client, EventLoopGroup loop, ReplyBudget budget) {
     this.budget = budget;
-    this.kv = kv;
+    this.kv = client.async();
+    this.independent = internals.withIndependentReads(client);
     this.loop = loop;
   }
 
-  /** Executes commands atomically. If a watched key has changed, the reply is nil, as for EXEC. */
+  /** Makes the later reads of all connections see the writes so far. */
+  void orderReads() {
+    internals.orderReads(independent);
+  }
+
+  /**
+   * Executes commands atomically, for a connection without a pending write. If a watched key has
+   * changed, the reply is nil, as for EXEC.
+   */
   CompletableFuture<Reply> execute(Work work) {
-    CompletableFuture<Reply> reply = executeNow(work);
+    CompletableFuture<Reply> reply = executeNow(work, /* followsWrites= */ false);
     return reply == null ? executeInRound(work) : reply;
   }
 
@@ -126,10 +142,12 @@ final class Executor {
    * Executes commands without a round, so that they take effect before those of later calls.
    * Returns null if they need a round, or if they would conflict with a pending round on their
    * keys.
+   *
+   * @param followsWrites whether a read must see the writes that have no reply yet
    */
-  @Nullable CompletableFuture<Reply> executeNow(Work work) {
+  @Nullable CompletableFuture<Reply> executeNow(Work work, boolean followsWrites) {
     if (!work.writes()) {
-      return read(List.copyOf(work.keys()))
+      return read(followsWrites ? kv : independent.async(), List.copyOf(work.keys()))
           .thenApply(
               keys -> {
                 ReplyBudget.Share share = budget.share();
@@ -214,7 +232,7 @@ final class Executor {
       List<Member> members, List<ByteBuffer> names, long startNanos) {
     long readNanos = System.nanoTime();
     List<ReplyBudget.Share> shares = members.stream().map(member -> budget.share()).toList();
-    return read(names)
+    return read(kv, names)
         .thenCompose(keys -> attempt(members, keys, shares))
         .whenComplete((applied, failure) -> shares.forEach(ReplyBudget.Share::release))
         .thenCompose(
@@ -295,10 +313,10 @@ final class Executor {
         () -> {}, CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, loop));
   }
 
-  private CompletableFuture<ReadKeys> read(List<ByteBuffer> names) {
+  private static CompletableFuture<ReadKeys> read(AsyncKvClient from, List<ByteBuffer> names) {
     return (names.isEmpty()
             ? completedFuture(List.<GetResult>of())
-            : kv.getAll(names.stream().map(Call::bytesOf).toArray(byte[][]::new)))
+            : from.getAll(names.stream().map(Call::bytesOf).toArray(byte[][]::new)))
         .thenApply(values -> new ReadKeys(names, values, System.currentTimeMillis()));
   }
 

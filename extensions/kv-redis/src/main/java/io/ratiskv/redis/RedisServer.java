@@ -15,6 +15,7 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import io.ratiskv.client.AsyncKvClient;
+import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.redis.lua.Lua;
 import java.io.IOException;
@@ -93,9 +94,10 @@ public final class RedisServer implements AutoCloseable {
     this.onClose = onClose;
     long maxReplyBytes = Math.max(CommandReader.MAX_BYTES, 3 * maxHeldBytes);
     client.maxBufferedReadBytes(maxReplyBytes);
-    kv = client.callbackExecutor(loop).buildAsync();
+    KvClient shared = client.callbackExecutor(loop).build();
+    kv = shared.async();
     listings = new Listings(kv, loop, maxHeldBytes / 4, 2 * maxHeldBytes);
-    executor = new Executor(kv, loop, new ReplyBudget(maxHeldBytes, maxReplyBytes));
+    executor = new Executor(shared, loop, new ReplyBudget(maxHeldBytes, maxReplyBytes));
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loop)

@@ -341,6 +341,11 @@ public final class RatisRaft implements Raft {
   }
 
   @Override
+  public boolean readOnceApplied(long index, Consumer<KvState> reader) {
+    return machine().applied().readOnceApplied(index, reader);
+  }
+
+  @Override
   public boolean tryBetweenEntries(Runnable task) {
     return machine().applied().tryBetweenEntries(task);
   }

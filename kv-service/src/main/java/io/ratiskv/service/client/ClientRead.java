@@ -1,5 +1,6 @@
 package io.ratiskv.service.client;
 
+import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Read;
 import io.ratiskv.protocol.v1.Refusal;
@@ -66,6 +67,18 @@ record ClientRead(
   @Override
   public Object client() {
     return stream;
+  }
+
+  @Override
+  public boolean follows(Request.Write write) {
+    if (!read.getMayOvertake()) {
+      return true;
+    }
+    // A batch of another session was given up by its client, but may still be applied.
+    Batch batch = write.command().getBatch();
+    return write.command().hasBatch()
+        && (batch.getSession() != read.getSession()
+            || batch.getSequence() <= read.getAfterSequence());
   }
 
   @Override

@@ -6,7 +6,9 @@ import io.ratiskv.protocol.v1.Progress;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.Welcome;
+import io.ratiskv.service.commit.Request;
 import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.service.grpc.CallOrigin;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -34,6 +36,9 @@ final class ClientStream {
   private final int maxPending;
   private final Set<ClientStream> open;
   final RequestMetrics metrics;
+
+  /** The {@link Request#origin} of this stream's writes. */
+  final String origin = CallOrigin.current().header();
 
   /** The id of the session that the client uses on this stream, or 0 if there is none. */
   private volatile long session;

@@ -77,6 +77,11 @@ record ClientWrite(
   }
 
   @Override
+  public String origin() {
+    return stream.origin;
+  }
+
+  @Override
   public boolean isAbandoned() {
     return !stream.isOpen();
   }

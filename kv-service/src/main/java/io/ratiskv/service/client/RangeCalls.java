@@ -12,6 +12,7 @@ import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.commit.Request;
 import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.service.diagnostics.LoadSample;
+import io.ratiskv.service.grpc.CallOrigin;
 import io.ratiskv.statemachine.TaskThread;
 import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.core.database.StorageException;
@@ -181,6 +182,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     final ServerCallStreamObserver<M> out;
     private final RangeCalls<?> calls;
     private final Kind kind;
+    private final String origin = CallOrigin.current().header();
     private final long arrivedNanos = System.nanoTime();
 
     /** The client that the replies are attributed to. Set before the call starts. */
@@ -221,6 +223,12 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     @Override
     public final int bytes() {
       return range.getSerializedSize();
+    }
+
+    /** All clients that send no header share one origin, because they cannot be told apart. */
+    @Override
+    public final String origin() {
+      return origin;
     }
 
     @Override

@@ -4,10 +4,10 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Delays a log entry for the clients that have just received a response, like PostgreSQL's {@code
- * commit_delay}. They tend to send their next request immediately. Without the delay they split
- * into two groups, each of which waits for the other's entry.
+ * commit_delay}. They tend to send their next write immediately. Without the delay they split into
+ * two groups, each of which waits for the other's entry.
  *
- * <p>The delay ends when as many requests have arrived as the last entry held, so a single client
+ * <p>The delay ends when as many writes have arrived as the last entry held, so a single client
  * never waits. It is no longer than that entry took, nor than 5 ms.
  *
  * <p>Not thread-safe: guarded by the lock of {@link CommitQueue}.

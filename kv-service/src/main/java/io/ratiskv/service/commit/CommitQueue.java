@@ -7,10 +7,8 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.ratis.Raft;
 import io.ratiskv.service.config.ServiceLimits;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -19,14 +17,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the waiting requests in order of arrival, and turns them into log entries and leadership
- * checks when {@link Pacing} says that one is due.
+ * Admits requests, and tells the committer when to submit a log entry or begin a leadership check.
+ * It only connects three parts under one lock:
  *
- * <p>Writes need an entry. Reads need one only to keep their place among writes that are waiting or
- * in flight, or if leadership checks fail; otherwise they move to {@link ReadChecks}. Requests that
- * take much work to apply may be held back by the {@link WorkScheduler}, and writes to a nearly
- * full disk by the {@link WriteThrottle} before it. The requests of idle clients linger in {@link
- * IdleRequests} until they are due, a write arrives, or their own client sends another request.
+ * <ul>
+ *   <li>{@link WriteQueue} decides what goes into an entry, and when. Entries hold only writes.
+ *   <li>{@link PendingReads} decides when a read may be served.
+ *   <li>{@link ReadChecks} decides when reads get a check.
+ * </ul>
  *
  * <p>Thread-safe. Locks are taken in this order: the state machine's, a {@link PendingEntry}'s or a
  * peer stream's, and this object's last. So no method here responds to a request, submits an entry
@@ -38,61 +36,24 @@ final class CommitQueue {
   /** The space for commands in an entry; the rest is reserved for its other fields. */
   static final int MAX_COMMAND_BYTES = Limits.MAX_ENTRY_BYTES - 4096;
 
-  /**
-   * With this many entries in flight, a full entry no longer bypasses pacing, and held requests
-   * wait. That is enough to keep the disk, network and state machine busy. More would delay cheap
-   * requests, and keep a partitioned leader from stepping down, because Ratis checks its quorum
-   * only while nothing is appended.
-   */
-  private static final int MAX_HEAVY_ENTRIES = 4;
-
   private final ServiceLimits limits;
   private final Raft raft;
   private final LongSupplier nanoTime;
-  private final Pacing pacing;
 
   /** The number of admitted requests that have no response yet; the next field has their size. */
   private final AtomicLong pendingRequests = new AtomicLong();
 
   private final AtomicLong pendingBytes = new AtomicLong();
 
-  /**
-   * The queued requests. Those of one client are in order of arrival, after its reads in {@link
-   * #checks} and before its requests in {@link #idle}. Guarded by this, as are all fields below.
-   */
-  private final ArrayDeque<Request> waiting = new ArrayDeque<>();
+  /** Guarded by this, as are all fields below. */
+  private final PendingReads reads = new PendingReads();
 
   private final ReadChecks checks;
   private final WriteThrottle throttle;
-  private final IdleRequests idle;
-  private final CommitDelay commitDelay = new CommitDelay();
-  private final WorkScheduler scheduler = new WorkScheduler();
+  private final WriteQueue writes;
 
-  /** The entries that are submitted and neither applied nor rejected, oldest first. */
-  private final ArrayDeque<PendingEntry> entries = new ArrayDeque<>();
-
-  /** How many requests must leave {@link #waiting} before the scheduler releases more. */
-  private int aheadOfNextShare;
-
-  /**
-   * The writes in {@link #waiting} and in the scheduler, and their bytes. While there is one, an
-   * entry is coming anyway, so nothing lingers.
-   */
-  private int waitingWrites;
-
-  private long waitingWriteBytes;
-
-  /** The writes in {@link #entries}. */
-  private int writesInFlight;
-
-  /** Whether a check has failed since the last entry, so that its reads need an entry. */
-  private boolean hasCheckFailed;
-
-  /** Whether an entry was taken and is not submitted yet. No other step may overtake it. */
+  /** Whether an entry was taken and is not submitted yet. No other entry may overtake it. */
   private boolean submitting;
-
-  private long lastEntryNanos;
-  private long lastTicket;
 
   private boolean closed;
 
@@ -108,11 +69,11 @@ final class CommitQueue {
     this.limits = limits;
     this.raft = raft;
     this.nanoTime = nanoTime;
-    this.pacing = new Pacing(limits.entriesInFlight(), 1);
-    this.lastEntryNanos = nanoTime.getAsLong();
-    this.idle = new IdleRequests(lastEntryNanos);
-    this.throttle = new WriteThrottle(lastEntryNanos);
-    this.checks = new ReadChecks(pacing, nanoTime.getAsLong());
+    Pacing pacing = new Pacing(limits.entriesInFlight(), 1);
+    long now = nanoTime.getAsLong();
+    this.checks = new ReadChecks(reads, pacing, now);
+    this.throttle = new WriteThrottle(now);
+    this.writes = new WriteQueue(raft, pacing, throttle, reads::writeQueued, now);
   }
 
   /** Counts a request until its {@link #release}, or returns which limit it would exceed. */
@@ -151,8 +112,11 @@ final class CommitQueue {
         throw new RejectedExecutionException("closed");
       }
       long now = nanoTime.getAsLong();
-      if (!throttle.hold(request, now)) {
-        schedule(request, now);
+      if (request instanceof Request.Write write) {
+        reads.writeArrived(write);
+        writes.add(write, now);
+      } else {
+        addRead((Request.ReadOnly) request);
       }
       if (maySubmit && entryWaitNanos(now) <= 0) {
         return takeEntry(now);
@@ -163,33 +127,12 @@ final class CommitQueue {
     return null;
   }
 
-  private void schedule(Request request, long now) {
-    if (request.lingerNanos() > 0 && waitingWrites == 0) {
-      idle.add(request);
-      return;
-    }
-    idle.remove(request.client()).forEach(this::enqueue);
-    if (request instanceof Request.Write || waitingWrites > 0) {
-      releaseIdle(now);
-    }
-    enqueue(request);
-  }
-
-  private void releaseIdle(long now) {
-    idle.removeAll(now).forEach(this::enqueue);
-  }
-
-  private void enqueue(Request request) {
-    idle.forbidOvertaking(request.client());
-    if (!scheduler.hold(request)) {
-      waiting.add(request);
-    }
-    if (request instanceof Request.Write) {
-      waitingWrites++;
-      waitingWriteBytes += request.bytes();
-    }
-    if (request.lingerNanos() == 0) {
-      commitDelay.requestArrived();
+  private void addRead(Request.ReadOnly read) {
+    Request.Write unsubmitted = reads.add(read);
+    if (unsubmitted == null) {
+      checks.request(read);
+    } else if (unsubmitted.lingerNanos() > 0 && read.lingerNanos() == 0) {
+      writes.stopLingering();
     }
   }
 
@@ -201,10 +144,7 @@ final class CommitQueue {
     if (closed) {
       return false;
     }
-    scheduler.postpone(ticket, batch);
-    releaseIdle(nanoTime.getAsLong());
-    waitingWrites++;
-    waitingWriteBytes += batch.bytes();
+    writes.postpone(ticket, batch);
     return true;
   }
 
@@ -215,7 +155,16 @@ final class CommitQueue {
 
   /** Removes and returns the throttled requests whose clients have disconnected. */
   synchronized List<Request> removeAbandoned() {
-    return throttle.removeAbandoned();
+    return withFollowers(throttle.removeAbandoned());
+  }
+
+  private List<Request> withFollowers(List<Request.Write> rejected) {
+    List<Request> all = new ArrayList<>();
+    for (Request.Write write : rejected) {
+      all.add(write);
+      all.addAll(reads.writeEnded(write, /* isApplied= */ false));
+    }
+    return all;
   }
 
   /** Waits for the next step; null once the queue is closed and empty. Called by one thread. */
@@ -239,83 +188,25 @@ final class CommitQueue {
 
   /** Returns the step that is due, or null. */
   synchronized @Nullable Step poll(long now) {
-    throttle.release(now, request -> schedule(request, now));
-    if (pingWaitNanos(now) <= 0) {
-      releaseIdle(now);
-    }
+    writes.releaseThrottled(now);
     if (checks.timeoutNanos(now) <= 0) {
-      checks.suspend(now);
-      fallBackToEntry();
+      checks.failed();
     }
     if (entryWaitNanos(now) <= 0) {
       return takeEntry(now);
     }
-    return checkWaitNanos(now) <= 0 ? beginCheck(now) : null;
+    long roundTripNanos = raft.roundTripNanos();
+    return checks.waitNanos(roundTripNanos, now) <= 0 ? checks.begin(roundTripNanos, now) : null;
   }
 
-  /** Returns whether the waiting requests go into a log entry instead of a leadership check. */
-  private boolean needsEntry(long now) {
-    return waitingWrites > 0
-        || (!waiting.isEmpty()
-            && (writesInFlight > idle.writesInFlight()
-                || hasCheckFailed
-                || checks.isSuspended(now)));
-  }
-
-  /** Returns the time until an entry is due, if nothing else happens; zero or less if it is. */
   private long entryWaitNanos(long now) {
-    boolean isSaturated = entries.size() >= MAX_HEAVY_ENTRIES;
-    boolean isNeeded = needsEntry(now);
-    if (submitting
-        || !(isNeeded || idle.hasWrites())
-        || (isSaturated && scheduler.heldRequests() > 0)) {
-      return Pacing.UNTIL_ACKNOWLEDGED;
-    }
-    boolean isFull =
-        !isSaturated
-            && (waitingWriteBytes + throttle.heldBytes() >= MAX_COMMAND_BYTES
-                || waiting.size() >= MAX_ENTRY_REQUESTS);
-    long gap = isFull ? 0 : raft.minEntryGapNanos();
-    long wait = Math.max(pacedWaitNanos(isFull, now), isNeeded ? 0 : lingerWaitNanos(now));
-    return gap == 0 ? wait : Math.max(wait, gap - (now - lastEntryNanos));
-  }
-
-  private long lingerWaitNanos(long now) {
-    return closed && idle.size() > 0 ? 0 : idle.waitNanos(now);
-  }
-
-  /** Returns the time until the lingering pings are due, unless they can join renewals. */
-  private long pingWaitNanos(long now) {
-    return idle.hasWrites() ? Pacing.UNTIL_ACKNOWLEDGED : lingerWaitNanos(now);
-  }
-
-  private long pacedWaitNanos(boolean isFull, long now) {
-    if (entries.isEmpty()) {
-      return isFull ? 0 : commitDelay.waitNanos(now);
-    }
-    return pacing.waitNanos(
-        entries.size(),
-        isFull,
-        now - entries.getFirst().createdNanos(),
-        now - entries.getLast().createdNanos(),
-        raft.roundTripNanos());
-  }
-
-  /** Returns the time until a check is due, if nothing else happens; zero if it is. */
-  private long checkWaitNanos(long now) {
-    // An entry in flight may hold earlier reads of the same client, which must not be overtaken.
-    return submitting
-            || waiting.isEmpty()
-            || needsEntry(now)
-            || entries.size() > idle.entriesInFlight()
-        ? Pacing.UNTIL_ACKNOWLEDGED
-        : checks.waitNanos(raft.roundTripNanos(), now);
+    return submitting ? Pacing.UNTIL_ACKNOWLEDGED : writes.waitNanos(checks.needEntry(), now);
   }
 
   private long waitNanos(long now) {
     return Math.min(
-        Math.min(throttle.waitNanos(now), checks.timeoutNanos(now)),
-        Math.min(entryWaitNanos(now), Math.min(checkWaitNanos(now), pingWaitNanos(now))));
+        Math.min(throttle.waitNanos(now), entryWaitNanos(now)),
+        Math.min(checks.timeoutNanos(now), checks.waitNanos(raft.roundTripNanos(), now)));
   }
 
   /**
@@ -326,84 +217,16 @@ final class CommitQueue {
     return closed || now + waitNanos(now) - wakeNanos < 0 ? thread : null;
   }
 
-  private ReadChecks.Check beginCheck(long now) {
-    List<Request.ReadOnly> reads = new ArrayList<>();
-    while (reads.size() < MAX_ENTRY_REQUESTS && waiting.peek() instanceof Request.ReadOnly read) {
-      remove();
-      reads.add(read);
-    }
-    return checks.begin(reads, raft.roundTripNanos(), now);
-  }
-
-  /** Moves the reads of all checks back to the head of the queue. */
-  private void cancelChecks() {
-    List<Request.ReadOnly> reads = checks.cancelAll();
-    for (int i = reads.size() - 1; i >= 0; i--) {
-      waiting.addFirst(reads.get(i));
-    }
-  }
-
-  private void fallBackToEntry() {
-    cancelChecks();
-    hasCheckFailed = true;
-  }
-
   private PendingEntry takeEntry(long now) {
-    if (!needsEntry(now)) {
-      Set<Object> clients = idle.clients();
-      if (!checks.hasReadOf(clients)
-          && waiting.stream().noneMatch(read -> clients.contains(read.client()))) {
-        return takeIdleEntry(clients, now);
-      }
-    }
-    // Otherwise a read could see what its client wrote after it.
-    cancelChecks();
-    return fillEntry(now);
-  }
-
-  /** Takes an entry with only the lingering requests, so that no read waits for its fsync. */
-  private PendingEntry takeIdleEntry(Set<Object> clients, long now) {
-    List<Request> reads = List.copyOf(waiting);
-    waiting.clear();
-    PendingEntry entry = fillEntry(now);
-    // A request that did not fit must not overtake its client's earlier one.
-    if (waiting.isEmpty() && scheduler.heldRequests() == 0) {
-      idle.allowOvertaking(entry, clients);
-    }
-    waiting.addAll(reads);
-    return entry;
-  }
-
-  /** Moves as many requests into an entry as fit. */
-  private PendingEntry fillEntry(long now) {
-    releaseIdle(now);
-    if (scheduler.heldRequests() > 0 && aheadOfNextShare == 0) {
-      scheduler.releaseShare(waiting);
-      aheadOfNextShare = waiting.size();
-    }
-    PendingEntry entry = new PendingEntry(this, raft.state().digest(), now);
-    scheduler.resume(entry);
-    while (!waiting.isEmpty() && entry.hasRoomFor(waiting.element())) {
-      entry.add(remove(), ++lastTicket);
-    }
-    waitingWrites -= entry.writes();
-    waitingWriteBytes -= entry.writeBytes();
-    entries.add(entry);
-    lastEntryNanos = now;
-    writesInFlight += entry.writes();
-    hasCheckFailed = false;
+    long lastRead = checks.entryBegins(now);
+    PendingEntry entry = new PendingEntry(this, raft.state().digest(), lastRead, now);
+    writes.fill(entry);
+    entry.forEachWrite(reads::writeSubmitted);
     submitting = true;
     return entry;
   }
 
-  private Request remove() {
-    Request first = waiting.remove();
-    scheduler.removed(first);
-    aheadOfNextShare = Math.max(0, aheadOfNextShare - 1);
-    return first;
-  }
-
-  /** Records that the entry taken last was submitted, so that the next step may follow. */
+  /** Records that the entry taken last was submitted, so that the next one may follow. */
   void submitted() {
     Thread sleeper;
     synchronized (this) {
@@ -423,72 +246,70 @@ final class CommitQueue {
     Thread sleeper;
     synchronized (this) {
       long now = nanoTime.getAsLong();
-      entries.remove(entry);
-      idle.finished(entry);
-      writesInFlight -= entry.writes();
-      commitDelay.entryFinished(entry.urgentRequests(), now - entry.createdNanos(), now);
+      writes.finished(entry, now);
       sleeper = sleeper(now);
       notifyAll();
     }
     LockSupport.unpark(sleeper);
   }
 
-  /** Removes the reads that a successful check covers; none if it was cancelled. */
+  /** Ends a successful check, and returns the reads to serve. The caller must block apply. */
   List<Request.ReadOnly> takeReads(ReadChecks.Check confirmed) {
-    List<Request.ReadOnly> reads;
+    List<Request.ReadOnly> ready;
     Thread sleeper;
     synchronized (this) {
-      reads = checks.removeUpTo(confirmed);
+      checks.succeeded(confirmed);
+      ready = reads.confirm(confirmed.lastRead());
       sleeper = sleeper(nanoTime.getAsLong());
     }
     LockSupport.unpark(sleeper);
-    return reads;
+    return ready;
   }
 
-  /** Sends the reads of a failed check through the log, unless it was cancelled. */
-  synchronized void checkFailed(ReadChecks.Check failed) {
-    if (checks.contains(failed)) {
-      fallBackToEntry();
-      LockSupport.unpark(thread);
-    }
+  /** Returns the reads to serve before a committed entry, or to reject with a rejected one. */
+  synchronized List<Request.ReadOnly> takeReads(long lastRead, boolean isCommitted) {
+    return isCommitted ? reads.confirm(lastRead) : reads.removeUnconfirmed(0, lastRead);
+  }
+
+  /** Returns the reads to serve after an applied write, or to reject with a rejected one. */
+  synchronized List<Request.ReadOnly> takeFollowers(Request.Write write, boolean isApplied) {
+    return reads.writeEnded(write, isApplied);
+  }
+
+  /** Gives reads an entry too, until a check succeeds. */
+  synchronized void checkFailed() {
+    checks.failed();
+    LockSupport.unpark(thread);
   }
 
   synchronized Committer.Load load() {
     return new Committer.Load(
-        pendingRequests.get(), pendingBytes.get(), waitingRequests(), entries.size());
+        pendingRequests.get(), pendingBytes.get(), waitingRequests(), writes.entriesInFlight());
   }
 
   private int waitingRequests() {
-    return checks.reads()
-        + waiting.size()
-        + scheduler.heldRequests()
-        + idle.size()
-        + throttle.heldRequests();
+    return writes.size() + reads.unconfirmedAfter(checks.lastOfEntry());
   }
 
   /** Accepts no more requests. {@link #next} continues with those that are waiting. */
   synchronized void close() {
     closed = true;
+    writes.stopLingering();
+    checks.stopLingering();
     LockSupport.unpark(thread);
   }
 
-  /** Removes and returns all requests that are not in an entry yet. */
+  /** Removes and returns all requests that no entry in flight will complete. */
   synchronized List<Request> drain() {
-    cancelChecks();
-    releaseIdle(nanoTime.getAsLong());
-    List<Request> rest = new ArrayList<>(waiting);
-    rest.addAll(scheduler.drain());
-    rest.addAll(throttle.drain());
-    waiting.clear();
-    waitingWrites = 0;
-    waitingWriteBytes = 0;
+    List<Request> rest = withFollowers(writes.drain());
+    rest.addAll(reads.removeUnconfirmed(checks.lastOfEntry(), Long.MAX_VALUE));
     return rest;
   }
 
   /** Waits until no entry is in flight, or the timeout passes. */
   synchronized void awaitEntries(Duration timeout) throws InterruptedException {
     long endNanos = System.nanoTime() + timeout.toNanos();
-    while (!entries.isEmpty() && endNanos - System.nanoTime() > 0) {
+    while (writes.entriesInFlight() > 0 && endNanos - System.nanoTime() > 0) {
       TimeUnit.NANOSECONDS.timedWait(this, endNanos - System.nanoTime());
     }
   }

@@ -32,9 +32,9 @@ import org.slf4j.LoggerFactory;
  * and fails the requests of entries that Raft rejects.
  *
  * <p>{@link CommitQueue} decides what goes into an entry, and when. {@link PendingEntry} responds
- * to an entry's requests when it is applied. Reads without concurrent writes need no entry: they
- * are served from the applied state once a leadership check confirms that no newer leader had been
- * elected when they arrived.
+ * to an entry's requests when it is applied. Reads need no entry: they are served from the applied
+ * state once a leadership check confirms that no newer leader had been elected when they arrived.
+ * {@link PendingReads} has the exact rule.
  *
  * <p>One thread at a time submits, so entries enter the log in request order. If an arriving
  * request makes an entry due, the receiving network thread submits it, because waking another
@@ -250,7 +250,7 @@ public final class Committer {
     }
   }
 
-  /** Starts a leadership check. The thread that completes the check serves its reads. */
+  /** Starts a leadership check. The thread that completes it usually serves its reads. */
   private void checkLeadership(ReadChecks.Check check) {
     long startNanos = System.nanoTime();
     try {
@@ -259,26 +259,24 @@ public final class Committer {
             boolean isConfirmed = index != LeadershipCheck.FAILED;
             metrics.checkEnded(startNanos, isConfirmed);
             if (!isConfirmed) {
-              queue.checkFailed(check);
-            } else if (raft.state().isOnDisk()) {
-              // This may be an event loop, which must not wait for an apply that reads the disk.
+              queue.checkFailed();
+            } else {
+              // This may be an event loop, which must not wait while an entry is applied.
               Runnable serve = () -> serveReadsAt(index, check);
               if (!raft.tryBetweenEntries(serve)) {
                 Background.THREADS.execute(serve);
               }
-            } else {
-              serveReadsAt(index, check);
             }
           });
     } catch (RuntimeException e) {
       LOG.warn("could not start a leadership check; the reads will go through the log instead", e);
-      queue.checkFailed(check);
+      queue.checkFailed();
     }
   }
 
   private void serveReadsAt(long index, ReadChecks.Check check) {
-    if (!raft.readAt(index, state -> serveReads(check, state))) {
-      queue.checkFailed(check);
+    if (!raft.readOnceApplied(index, state -> serveReads(check, state))) {
+      queue.checkFailed();
     }
   }
 
@@ -300,23 +298,24 @@ public final class Committer {
     }
     EntryMessage message = new EntryMessage(clusterClock.stamp(logEntry), entry);
     var unused =
-        submit(message, entry.size())
+        submit(message)
             .thenAccept(
-                refusal ->
-                    entry.refuse(
-                        refusal.isPresent()
-                            ? refusal.get().setUnknown(message.mayBeLogged())
-                            : Refusals.of(Code.MALFORMED, "the entry could not be read")));
+                refusal -> {
+                  entry.refuse(
+                      refusal.isPresent()
+                          ? refusal.get().setUnknown(message.mayBeLogged())
+                          : Refusals.of(Code.MALFORMED, "the entry could not be read"));
+                  metrics.requests.inc(entry.requests());
+                });
     queue.submitted();
   }
 
-  private CompletableFuture<Optional<Refusal.Builder>> submit(EntryMessage message, int requests) {
+  private CompletableFuture<Optional<Refusal.Builder>> submit(EntryMessage message) {
     long startNanos = System.nanoTime();
     return raft.submit(message)
         .whenComplete(
             (refusal, failed) ->
-                metrics.entryEnded(
-                    startNanos, message.getContent().size(), requests, refusal.isEmpty()));
+                metrics.entryEnded(startNanos, message.getContent().size(), refusal.isEmpty()));
   }
 
   /**
@@ -328,7 +327,7 @@ public final class Committer {
    */
   public CompletableFuture<Optional<Refusal.Builder>> submitEmpty(int featureLevel) {
     LogEntry.Builder empty = LogEntry.newBuilder().setFeatureLevel(featureLevel);
-    return submit(new EntryMessage(clusterClock.stamp(empty), EntryListener.NONE), 0);
+    return submit(new EntryMessage(clusterClock.stamp(empty), EntryListener.NONE));
   }
 
   /**
@@ -375,7 +374,7 @@ public final class Committer {
           Metrics.counter(
               metrics,
               "ratiskv_entry_requests_total",
-              "Requests in the submitted entries: write batches and reads.");
+              "Write batches in the submitted entries, and reads that waited for them.");
       entryTimes =
           Metrics.seconds(
               metrics,
@@ -398,10 +397,9 @@ public final class Committer {
               "Duration of the checks in ratiskv_leadership_checks_total.");
     }
 
-    void entryEnded(long startNanos, int ofBytes, int ofRequests, boolean isApplied) {
+    void entryEnded(long startNanos, int ofBytes, boolean isApplied) {
       entryTimes.observe((System.nanoTime() - startNanos) / 1e9);
       bytes.inc(ofBytes);
-      requests.inc(ofRequests);
       entries.labelValues(isApplied ? "applied" : "refused").inc();
     }
 

@@ -145,6 +145,11 @@ public final class DataLimit {
     }
 
     @Override
+    public @Nullable String origin() {
+      return write.origin();
+    }
+
+    @Override
     public boolean isAbandoned() {
       return write.isAbandoned();
     }

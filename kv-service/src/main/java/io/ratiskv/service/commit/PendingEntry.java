@@ -10,12 +10,13 @@ import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Reply;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
- * The requests that share one log entry: writes, which are its commands, and reads. A read sees the
- * commands that arrived before it, and none that arrived later.
+ * The writes that share one log entry. The entry also completes the {@link PendingReads} that wait
+ * for its commit or for one of its writes.
  *
- * <p>{@link CommitQueue} fills it. Its requests are then either completed by the apply thread or
+ * <p>{@link WriteQueue} fills it. Its requests are then either completed by the apply thread or
  * rejected. The two can race, because a leader that steps down rejects entries that it is still
  * applying. Each request gets whichever outcome comes first.
  *
@@ -30,24 +31,33 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
   private final CommitQueue queue;
   private final long createdNanos;
   private final LogEntry.Builder logEntry = LogEntry.newBuilder();
-  private final List<Request> requests = new ArrayList<>();
+  private final List<Request.Write> writes = new ArrayList<>();
 
-  /** For each request, its position among all requests that have entered an entry. */
+  /** For each write, its position among all writes that have entered an entry. */
   private final List<Long> tickets = new ArrayList<>();
 
+  private final long lastRead;
   private int writeBytes;
-  private int urgentRequests;
+  private int urgentWrites;
 
   /**
-   * How many leading elements of {@link #requests} have a response or are postponed. Guarded by
-   * this.
+   * How many leading elements of {@link #writes} have a response or are postponed. Guarded by this,
+   * as are the fields below.
    */
   private int completed;
 
+  private int completedReads;
+
+  /** Whether the reads up to {@link #lastRead} were confirmed or rejected. */
+  private boolean hasOutcome;
+
   /**
    * Creates an empty entry that carries the leader's digest, for replicas to compare with theirs.
+   *
+   * @param lastRead the number of the last read that has arrived
    */
-  PendingEntry(CommitQueue queue, KvState.DigestAt digest, long now) {
+  PendingEntry(CommitQueue queue, KvState.DigestAt digest, long lastRead, long now) {
+    this.lastRead = lastRead;
     this.queue = queue;
     this.createdNanos = now;
     if (digest.index() > 0) {
@@ -56,34 +66,37 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
     }
   }
 
-  boolean hasRoomFor(Request request) {
-    int overhead = (writes() + 1) * COMMAND_OVERHEAD_BYTES;
+  boolean hasRoomFor(Request.Write write) {
+    int overhead = (size() + 1) * COMMAND_OVERHEAD_BYTES;
     return size() < CommitQueue.MAX_ENTRY_REQUESTS
-        && (request instanceof Request.ReadOnly
-            || writeBytes + request.bytes() + overhead <= CommitQueue.MAX_COMMAND_BYTES);
+        && writeBytes + write.bytes() + overhead <= CommitQueue.MAX_COMMAND_BYTES;
   }
 
-  void add(Request request, long ticket) {
-    requests.add(request);
+  void add(Request.Write write, long ticket) {
+    writes.add(write);
     tickets.add(ticket);
-    urgentRequests += request.lingerNanos() == 0 ? 1 : 0;
-    if (request instanceof Request.Write write) {
-      logEntry.addCommands(write.command());
-      writeBytes += write.bytes();
-    }
+    urgentWrites += write.lingerNanos() == 0 ? 1 : 0;
+    logEntry.addCommands(write.command());
+    writeBytes += write.bytes();
   }
 
+  void forEachWrite(Consumer<Request.Write> action) {
+    writes.forEach(action);
+  }
+
+  /** Returns the number of writes. */
   int size() {
-    return requests.size();
+    return writes.size();
   }
 
-  /** Returns the number of requests that may not linger. The others come from idle clients. */
-  int urgentRequests() {
-    return urgentRequests;
+  /** Returns the number of writes that may not linger. The others come from idle clients. */
+  int urgentWrites() {
+    return urgentWrites;
   }
 
-  int writes() {
-    return logEntry.getCommandsCount();
+  /** Returns the number of writes, and of the reads that this entry has completed. */
+  synchronized int requests() {
+    return size() + completedReads;
   }
 
   int writeBytes() {
@@ -101,50 +114,67 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
 
   @Override
   public synchronized void started(KvState state) {
-    serveReads(state);
+    complete(takeReads(/* isCommitted= */ true), read -> read.serve(state));
   }
 
   @Override
   public synchronized void replied(KvState state, int position, Reply reply) {
-    if (completed < requests.size() && requests.get(completed) instanceof Request.Write write) {
-      boolean isPostponed = reply instanceof Reply.Refused why && why.code() == Code.OVERLOADED;
-      if (isPostponed && queue.postpone(tickets.get(completed), write)) {
-        advance();
-      } else {
-        next();
-        write.replied(reply);
-      }
-      serveReads(state);
+    if (completed == size()) {
+      return;
     }
-  }
-
-  /** Serves the reads that arrived before the next command. */
-  private void serveReads(KvState state) {
-    while (completed < requests.size()
-        && requests.get(completed) instanceof Request.ReadOnly read) {
-      next();
-      read.serve(state);
+    Request.Write write = writes.get(completed);
+    boolean isPostponed = reply instanceof Reply.Refused why && why.code() == Code.OVERLOADED;
+    if (isPostponed && queue.postpone(tickets.get(completed), write)) {
+      advance();
+    } else {
+      List<Request.ReadOnly> followers = end(write, /* isApplied= */ true);
+      write.replied(reply);
+      complete(followers, read -> read.serve(state));
     }
   }
 
   /** Rejects the requests that have no response yet. */
   synchronized void refuse(Refusal.Builder refusal) {
-    while (completed < requests.size()) {
-      next().refused(refusal.clone());
+    complete(takeReads(/* isCommitted= */ false), read -> read.refused(refusal.clone()));
+    while (completed < size()) {
+      Request.Write write = writes.get(completed);
+      List<Request.ReadOnly> followers = end(write, /* isApplied= */ false);
+      write.refused(refusal.clone());
+      complete(followers, read -> read.refused(refusal.clone()));
     }
   }
 
-  /** Marks the next request as completed and returns it. The caller must send its response. */
-  private Request next() {
-    Request request = requests.get(completed);
-    queue.release(request);
+  private List<Request.ReadOnly> takeReads(boolean isCommitted) {
+    if (hasOutcome) {
+      return List.of();
+    }
+    hasOutcome = true;
+    List<Request.ReadOnly> reads = queue.takeReads(lastRead, isCommitted);
+    if (writes.isEmpty()) {
+      queue.finished(this);
+    }
+    return reads;
+  }
+
+  private void complete(List<Request.ReadOnly> reads, Consumer<Request.ReadOnly> response) {
+    completedReads += reads.size();
+    for (Request.ReadOnly read : reads) {
+      queue.release(read);
+      response.accept(read);
+    }
+  }
+
+  /** Ends the next write, and returns its followers. The caller must respond to all of them. */
+  private List<Request.ReadOnly> end(Request.Write write, boolean isApplied) {
+    List<Request.ReadOnly> followers = queue.takeFollowers(write, isApplied);
+    queue.release(write);
     advance();
-    return request;
+    return followers;
   }
 
   private void advance() {
     completed++;
-    if (completed == requests.size()) {
+    if (completed == size()) {
       queue.finished(this);
     }
   }

@@ -2,51 +2,81 @@ package io.ratiskv.service.commit;
 
 import io.ratiskv.protocol.Pacing;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The leadership checks in flight, each with the reads that arrived before it began.
+ * Decides when the {@link PendingReads} get a leadership check, and when they also need a log
+ * entry: from the failure or timeout of one check until a later one succeeds. Checks continue
+ * meanwhile.
+ *
+ * <p>The pings of idle clients linger. They share any check or entry, and get one of their own only
+ * if none has begun for {@link Request#lingerNanos}.
  *
  * <p>Not thread-safe: guarded by the lock of {@link CommitQueue}.
  */
 final class ReadChecks {
+  /** Bounds the time for which one check's reads block apply. */
+  static final int MAX_READS = 4096;
+
   /** Added to two round trips for the timeout of a check. Longer than most pauses of a follower. */
   private static final long TIMEOUT_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** How long checks are suspended after a timeout, so that not every read waits for one. */
-  private static final long SUSPENSION_NANOS = TimeUnit.SECONDS.toNanos(1);
-
+  private final PendingReads reads;
   private final Pacing pacing;
 
-  /** The checks in flight, oldest first. */
+  /** The checks that are still awaited, oldest first. */
   private final ArrayDeque<Check> inFlight = new ArrayDeque<>();
 
-  private long suspendedUntilNanos;
-  private int reads;
+  private boolean areFailing;
 
-  /** One leadership check. Compared by identity; it has no effect once it is cancelled. */
-  static final class Check implements CommitQueue.Step {
-    private final List<Request.ReadOnly> reads;
-    private final long startNanos;
-    private final long deadlineNanos;
+  /** The numbers of the last reads that want a check now, and after {@link #lingerNanos}. */
+  private long lastUrgent;
 
-    private Check(List<Request.ReadOnly> reads, long startNanos, long deadlineNanos) {
-      this.reads = reads;
-      this.startNanos = startNanos;
-      this.deadlineNanos = deadlineNanos;
+  private long lastLingering;
+  private long lingerNanos;
+
+  /** The numbers of the last reads for which a check, and an entry, have begun. */
+  private long lastOfCheck;
+
+  private long lastOfEntry;
+
+  /** When the last check or entry began. */
+  private long beganNanos;
+
+  /** A check for the reads up to a number. Its success counts even after its deadline. */
+  record Check(long lastRead, long startNanos, long deadlineNanos) implements CommitQueue.Step {}
+
+  ReadChecks(PendingReads reads, Pacing pacing, long now) {
+    this.reads = reads;
+    this.pacing = pacing;
+    this.beganNanos = now;
+  }
+
+  /** Requests a check for the read that was added last. */
+  void request(Request.ReadOnly read) {
+    if (read.lingerNanos() == 0) {
+      lastUrgent = reads.lastNumber();
+    } else {
+      lastLingering = reads.lastNumber();
+      lingerNanos = read.lingerNanos();
     }
   }
 
-  ReadChecks(Pacing pacing, long now) {
-    this.pacing = pacing;
-    this.suspendedUntilNanos = now;
+  void stopLingering() {
+    lingerNanos = 0;
   }
 
-  /** Returns how long the next check must wait; 0 if it is due. */
+  /** Returns the time until a check is due, if nothing else happens; zero or less if it is. */
   long waitNanos(long roundTripNanos, long now) {
+    if (reads.firstUnconfirmedAfter(lastOfCheck) <= lastUrgent) {
+      return pacedWaitNanos(roundTripNanos, now);
+    }
+    return reads.firstUnconfirmedAfter(Math.max(lastOfCheck, lastOfEntry)) <= lastLingering
+        ? Math.max(beganNanos + lingerNanos - now, pacedWaitNanos(roundTripNanos, now))
+        : Pacing.UNTIL_ACKNOWLEDGED;
+  }
+
+  private long pacedWaitNanos(long roundTripNanos, long now) {
     return inFlight.isEmpty()
         ? 0
         : pacing.waitNanos(
@@ -62,49 +92,42 @@ final class ReadChecks {
     return inFlight.isEmpty() ? Pacing.UNTIL_ACKNOWLEDGED : inFlight.getFirst().deadlineNanos - now;
   }
 
-  void suspend(long now) {
-    suspendedUntilNanos = now + SUSPENSION_NANOS;
-  }
-
-  boolean isSuspended(long now) {
-    return now - suspendedUntilNanos < 0;
-  }
-
-  Check begin(List<Request.ReadOnly> covered, long roundTripNanos, long now) {
-    Check check = new Check(covered, now, now + TIMEOUT_MARGIN_NANOS + 2 * roundTripNanos);
+  /** Returns the check that is due. The caller must query the other servers only afterwards. */
+  Check begin(long roundTripNanos, long now) {
+    long first = reads.firstUnconfirmedAfter(lastOfCheck);
+    lastOfCheck = Math.min(reads.lastNumber(), first + MAX_READS - 1);
+    beganNanos = now;
+    Check check = new Check(lastOfCheck, now, now + TIMEOUT_MARGIN_NANOS + 2 * roundTripNanos);
     inFlight.add(check);
-    reads += covered.size();
     return check;
   }
 
-  boolean contains(Check check) {
-    return inFlight.contains(check);
+  void succeeded(Check check) {
+    // A check that was given up does not cover the reads of the later ones that were given up too.
+    areFailing &= !inFlight.removeIf(each -> each.lastRead <= check.lastRead);
   }
 
-  /** Returns whether a read of one of these clients waits for a check. */
-  boolean hasReadOf(Set<Object> clients) {
-    return inFlight.stream()
-        .flatMap(check -> check.reads.stream())
-        .anyMatch(read -> clients.contains(read.client()));
+  /** Gives up all checks in flight. */
+  void failed() {
+    inFlight.clear();
+    areFailing = true;
   }
 
-  /** Removes a check and all earlier ones, and returns their reads; none if it was cancelled. */
-  List<Request.ReadOnly> removeUpTo(Check check) {
-    List<Request.ReadOnly> removed = new ArrayList<>();
-    while (inFlight.contains(check)) {
-      removed.addAll(inFlight.remove().reads);
-    }
-    reads -= removed.size();
-    return removed;
+  /** Returns whether reads wait for an entry that has not begun. */
+  boolean needEntry() {
+    return areFailing
+        && reads.firstUnconfirmedAfter(lastOfEntry) <= Math.max(lastUrgent, lastOfCheck);
   }
 
-  /** Cancels all checks, and returns their reads in order of arrival. */
-  List<Request.ReadOnly> cancelAll() {
-    return inFlight.isEmpty() ? List.of() : removeUpTo(inFlight.getLast());
+  /** Records that an entry begins, and returns the number of the last read that it covers. */
+  long entryBegins(long now) {
+    beganNanos = now;
+    lastOfEntry = reads.lastNumber();
+    return lastOfEntry;
   }
 
-  /** Returns the number of reads that wait for a check. */
-  int reads() {
-    return reads;
+  /** Returns the number of the last read that an entry covers. */
+  long lastOfEntry() {
+    return lastOfEntry;
   }
 }

@@ -5,6 +5,7 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Reply;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A request for the {@link Committer}. It is completed or rejected exactly once. The thread that
@@ -27,9 +28,17 @@ public interface Request {
     return 0;
   }
 
-  /** Returns a key that identifies the client. Requests with equal keys keep their order. */
+  /** Returns a key that identifies the client's stream. Writes with equal keys keep their order. */
   default Object client() {
     return this;
+  }
+
+  /**
+   * Returns what a client's writes have in common with its scans and watches, which use other
+   * streams but follow those writes; null for any other request.
+   */
+  default @Nullable String origin() {
+    return null;
   }
 
   /** Returns whether the client has disconnected. Takes no lock. */
@@ -50,6 +59,11 @@ public interface Request {
   /** A request that is served from the state and adds no command to the log. */
   interface ReadOnly extends Request {
     void serve(KvState state);
+
+    /** Returns whether this read must see an earlier write on its stream. Takes no lock. */
+    default boolean follows(Write write) {
+      return true;
+    }
   }
 
   /**

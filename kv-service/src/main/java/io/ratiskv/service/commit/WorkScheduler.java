@@ -9,14 +9,15 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Queue;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 
 /**
  * Limits the {@link WorkSteps} in a log entry, and shares them fairly between the clients.
  *
- * <p>Requests enter the commit queue directly until it has one share of steps. A request beyond
- * that is held back, and so are all later requests of its client. Each entry takes a second share
- * from those clients, round-robin. So a client without steps never waits for more than the entries
- * in flight, and any other client for at most one batch of each competitor.
+ * <p>Requests enter the write queue directly until it has one share of steps. A request beyond that
+ * is held back, and so are all later writes of its client. Each entry takes a second share from
+ * those clients, round-robin. So a client without steps never waits for more than the entries in
+ * flight, and any other client for at most one batch of each competitor.
  *
  * <p>Steps are only an upper bound, so an entry can spend its work budget before its last batch.
  * Apply then postpones the remaining batches with steps. They keep their place: each entry starts
@@ -29,18 +30,18 @@ final class WorkScheduler {
   static final int SHARE = 128;
 
   /** The held requests by client, in round-robin order. The head of each queue has steps. */
-  private final Map<Object, Queue<Request>> held = new LinkedHashMap<>();
+  private final Map<Object, Queue<Request.Write>> held = new LinkedHashMap<>();
 
   private int heldRequests;
 
   /** The batches that apply has postponed, by the ticket that they got in their first entry. */
   private final NavigableMap<Long, Request.Write> postponed = new TreeMap<>();
 
-  /** The total work steps of the requests in the commit queue. */
+  /** The total work steps of the requests in the write queue. */
   private long queuedSteps;
 
-  /** Holds a request back, or returns false if it enters the commit queue now. */
-  boolean hold(Request request) {
+  /** Holds a request back, or returns false if it enters the write queue now. */
+  boolean hold(Request.Write request) {
     boolean fits = request.steps() == 0 || queuedSteps + request.steps() <= SHARE;
     if (fits && (held.isEmpty() || !held.containsKey(request.client()))) {
       queuedSteps += request.steps();
@@ -51,20 +52,20 @@ final class WorkScheduler {
     return true;
   }
 
-  /** Moves one share of the held requests to the commit queue. */
-  void releaseShare(Queue<Request> to) {
+  /** Moves one share of the held requests to the write queue. */
+  void releaseShare(Consumer<Request.Write> to) {
     long steps = 0;
     while (!held.isEmpty()) {
-      Map.Entry<Object, Queue<Request>> next = held.entrySet().iterator().next();
+      Map.Entry<Object, Queue<Request.Write>> next = held.entrySet().iterator().next();
       Object client = next.getKey();
-      Queue<Request> requests = next.getValue();
+      Queue<Request.Write> requests = next.getValue();
       if (steps > 0 && steps + requests.element().steps() > SHARE) {
         break;
       }
       held.remove(client);
       steps += requests.element().steps();
       do {
-        to.add(requests.remove());
+        to.accept(requests.remove());
         heldRequests--;
       } while (!requests.isEmpty() && requests.element().steps() == 0);
       if (!requests.isEmpty()) {
@@ -92,8 +93,8 @@ final class WorkScheduler {
     }
   }
 
-  /** Records that a request has left the commit queue. */
-  void removed(Request request) {
+  /** Records that a request has left the write queue. */
+  void removed(Request.Write request) {
     queuedSteps -= request.steps();
   }
 
@@ -102,9 +103,9 @@ final class WorkScheduler {
     return heldRequests + postponed.size();
   }
 
-  /** Removes and returns all held requests. Call it when the commit queue is emptied. */
-  List<Request> drain() {
-    List<Request> rest = new ArrayList<>(postponed.values());
+  /** Removes and returns all held requests. Call it when the write queue is emptied. */
+  List<Request.Write> drain() {
+    List<Request.Write> rest = new ArrayList<>(postponed.values());
     postponed.clear();
     held.values().forEach(rest::addAll);
     held.clear();

@@ -14,10 +14,10 @@ import java.util.function.Consumer;
 
 /**
  * Limits the rate of writes while a disk is nearly full. A write beyond the rate is held back, and
- * so are all later requests of its client. Such clients take turns.
+ * so are all later writes of its client. Such clients take turns.
  *
- * <p>The reads of other clients never wait. Neither do their small writes, such as deletions and
- * lease renewals, as long as those take at most half of the rate.
+ * <p>The small writes of other clients, such as deletions and lease renewals, do not wait as long
+ * as those take at most half of the rate.
  *
  * <p>Not thread-safe: guarded by the lock of {@link CommitQueue}.
  */
@@ -34,8 +34,8 @@ final class WriteThrottle {
    */
   private static final long SLACK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** The held requests by client, in round-robin order. The head of each queue is a write. */
-  private final Map<Object, Queue<Request>> held = new LinkedHashMap<>();
+  /** The held requests by client, in round-robin order. */
+  private final Map<Object, Queue<Request.Write>> held = new LinkedHashMap<>();
 
   private volatile long bytesPerSecond = Long.MAX_VALUE;
   private int heldRequests;
@@ -64,7 +64,7 @@ final class WriteThrottle {
   }
 
   /** Holds a request back, or returns false if it may proceed now. */
-  boolean hold(Request request, long now) {
+  boolean hold(Request.Write request, long now) {
     if ((held.isEmpty() || !held.containsKey(request.client())) && tryPass(request, now)) {
       return false;
     }
@@ -74,8 +74,8 @@ final class WriteThrottle {
     return true;
   }
 
-  private boolean tryPass(Request request, long now) {
-    if (!isOn() || !(request instanceof Request.Write)) {
+  private boolean tryPass(Request.Write request, long now) {
+    if (!isOn()) {
       return true;
     }
     if (request.bytes() <= SMALL_BYTES && smallCoveredNanos - now < BURST_NANOS) {
@@ -88,10 +88,10 @@ final class WriteThrottle {
   }
 
   /** Passes on the requests that are due. */
-  void release(long now, Consumer<Request> to) {
+  void release(long now, Consumer<Request.Write> to) {
     while (waitNanos(now) <= 0) {
       Object client = held.keySet().iterator().next();
-      Queue<Request> requests = requireNonNull(held.remove(client));
+      Queue<Request.Write> requests = requireNonNull(held.remove(client));
       coveredNanos = later(coveredNanos, now - SLACK_NANOS) + nanosFor(requests.element());
       do {
         heldRequests--;
@@ -105,8 +105,8 @@ final class WriteThrottle {
   }
 
   /** Removes the requests of disconnected clients, which would double the cost of their resends. */
-  List<Request> removeAbandoned() {
-    List<Request> abandoned = new ArrayList<>();
+  List<Request.Write> removeAbandoned() {
+    List<Request.Write> abandoned = new ArrayList<>();
     held.values()
         .removeIf(requests -> requests.element().isAbandoned() && abandoned.addAll(requests));
     heldRequests -= abandoned.size();
@@ -136,8 +136,8 @@ final class WriteThrottle {
   }
 
   /** Removes and returns all held requests. */
-  List<Request> drain() {
-    List<Request> rest = held.values().stream().flatMap(Queue::stream).toList();
+  List<Request.Write> drain() {
+    List<Request.Write> rest = held.values().stream().flatMap(Queue::stream).toList();
     held.clear();
     heldRequests = 0;
     heldBytes = 0;

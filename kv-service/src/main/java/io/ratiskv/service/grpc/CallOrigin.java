@@ -16,7 +16,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a gRPC call comes from. It only informs operators and the client, and grants nothing.
+ * Where a gRPC call comes from. It only tells clients apart, and grants nothing.
  *
  * @param address the client's address as host:port, even if a follower relays the call
  * @param header the value of {@link Headers#CLIENT}; empty if there is none

@@ -22,6 +22,7 @@ import java.util.function.LongConsumer;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,7 +41,9 @@ import org.slf4j.LoggerFactory;
  * has committed an entry of its own term. No clock is involved. The check fails during a membership
  * change. Without a quorum of responses it never completes, and the committer times it out.
  *
- * <p>The connection to each voter is opened on first use and kept open. Thread-safe.
+ * <p>The connection to each voter is opened on first use and kept open. While checks are needed,
+ * they use a voter again within a second of its return, so the growing backoffs of gRPC and TCP are
+ * cut short. Thread-safe.
  */
 public final class ReadIndex implements LeadershipCheck, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReadIndex.class);
@@ -49,7 +52,12 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
   private static final int MAX_PENDING = 64;
 
   /** The backoff before a failed stream is reopened. */
-  private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
+
+  private static final int CONNECT_TIMEOUT_MILLIS = 700;
+
+  /** A connection that has worked is replaced once it has owed a response for this long. */
+  private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final RatisRaft raft;
   private final @Nullable SslContext tls;
@@ -111,12 +119,7 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
     }
     for (Voter voter : voters) {
       try {
-        PeerStream stream = streams.get(voter);
-        if (stream == null || stream.mayReopen()) {
-          stream = open(voter, stream == null ? connect(voter) : stream.channel);
-          streams.put(voter, stream);
-        }
-        stream.ask(terms);
+        streamTo(voter).ask(terms);
       } catch (RuntimeException e) {
         LOG.debug("cannot query the term of {}", voter, e);
       }
@@ -132,6 +135,24 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
     }
   }
 
+  private PeerStream streamTo(Voter voter) {
+    PeerStream stream = streams.get(voter);
+    if (stream == null) {
+      stream = open(voter, connect(voter));
+    } else if (stream.mayReopen()) {
+      stream.channel.resetConnectBackoff();
+      stream = open(voter, stream.channel);
+    } else if (stream.hasFallenSilent()) {
+      streams.remove(voter);
+      stream.channel.shutdownNow();
+      stream = open(voter, connect(voter));
+    } else {
+      return stream;
+    }
+    streams.put(voter, stream);
+    return stream;
+  }
+
   private ManagedChannel connect(Voter voter) {
     NettyChannelBuilder builder =
         NettyChannelBuilder.forTarget(ServerNames.target(voter.endpoint()))
@@ -139,6 +160,7 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
             .directExecutor()
             // A fixed window disables the pings that gRPC uses to tune flow control.
             .flowControlWindow(Limits.MAX_MESSAGE_BYTES)
+            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
             .keepAliveTime(10, TimeUnit.SECONDS)
             .keepAliveTimeout(5, TimeUnit.SECONDS);
     return (tls == null ? builder.usePlaintext() : builder.sslContext(tls)).build();
@@ -174,6 +196,11 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
      */
     private final Queue<LongConsumer> pending = new ArrayDeque<>();
 
+    /** Since when a response is owed, if any query is pending. Guarded by this, as is the next. */
+    private long owedNanos;
+
+    private boolean hasResponded;
+
     private volatile boolean hasEnded;
     private volatile long endNanos;
 
@@ -189,9 +216,15 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
       return hasEnded && System.nanoTime() - endNanos > BACKOFF_NANOS;
     }
 
+    /** A new connection never counts as silent, because its handshake may be slow. */
+    synchronized boolean hasFallenSilent() {
+      return hasResponded && !pending.isEmpty() && System.nanoTime() - owedNanos > SILENCE_NANOS;
+    }
+
     /** Sends a term query, unless the stream is closed or too many queries are pending. */
     synchronized void ask(LongConsumer response) {
       if (!hasEnded && pending.size() < MAX_PENDING) {
+        owedNanos = pending.isEmpty() ? System.nanoTime() : owedNanos;
         pending.add(response);
         questions.onNext(question);
       }
@@ -202,6 +235,8 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
       LongConsumer first;
       synchronized (this) {
         first = pending.poll();
+        hasResponded = true;
+        owedNanos = System.nanoTime();
       }
       if (first != null && gate.allows(question.getServer())) {
         first.accept(response.getTerm());

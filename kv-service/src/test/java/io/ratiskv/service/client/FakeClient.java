@@ -53,12 +53,12 @@ public final class FakeClient {
     return call.failure();
   }
 
-  public Request open(int nonce) {
+  public Request.Write open(int nonce) {
     ByteString bytes = ByteString.copyFromUtf8(String.format("%016d", nonce));
     return write(Command.newBuilder().setOpen(OpenSession.newBuilder().setNonce(bytes)));
   }
 
-  public Request put(long session, long sequence, String key, String value) {
+  public Request.Write put(long session, long sequence, String key, String value) {
     Operations operations =
         Operations.newBuilder()
             .addOperation(
@@ -70,7 +70,7 @@ public final class FakeClient {
     return batch(session, sequence, operations);
   }
 
-  public Request batch(long session, long sequence, Operations operations) {
+  public Request.Write batch(long session, long sequence, Operations operations) {
     return write(
         Command.newBuilder()
             .setBatch(
@@ -81,7 +81,7 @@ public final class FakeClient {
                     .setOperations(operations.toByteString())));
   }
 
-  private Request write(Command.Builder command) {
+  private Request.Write write(Command.Builder command) {
     Command built = command.build();
     return new ClientWrite(stream, built, 0, () -> false);
   }

@@ -18,6 +18,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests reads that are served after a leadership check, without a log entry. */
 class CommitterReadsTest {
@@ -72,58 +74,115 @@ class CommitterReadsTest {
     raft.apply(barrier);
     assertThat(reads()).containsExactly(1L);
 
-    // The next read uses a leadership check again.
+    // The next read gets both. Once a check has succeeded, reads need no entry again.
     offer(client.read(2, "k"));
+    FakeRaft.Submitted needless = raft.next();
     raft.nextLeadershipCheck().accept(raft.index());
     assertThat(reads()).containsExactly(1L, 2L);
+    raft.apply(needless);
+    offer(client.read(3, "k"));
+    raft.nextLeadershipCheck().accept(raft.index());
+    assertThat(reads()).containsExactly(1L, 2L, 3L);
+    assertThat(raft.nothingSubmitted()).isTrue();
   }
 
   /** A write acknowledged before the read may be committed but not yet applied here. */
   @Test
-  void readsGoThroughTheLogIfTheStateIsBehindTheCommitIndex() throws Exception {
+  void aReadWaitsUntilTheCommitIndexIsAppliedButNeedsNoEntry() throws Exception {
+    offer(new FakeClient().open(1));
+    FakeRaft.Submitted committed = raft.next();
     offer(client.read(1, "k"));
     raft.nextLeadershipCheck().accept(raft.index() + 1);
-    FakeRaft.Submitted barrier = raft.next();
     assertThat(reads()).isEmpty();
 
-    raft.apply(barrier);
+    raft.apply(committed);
+
+    assertThat(reads()).containsExactly(1L);
+    assertThat(raft.nothingSubmitted()).isTrue();
+  }
+
+  @Test
+  void aReadDoesNotWaitForTheWritesOfOtherClients() throws Exception {
+    offer(new FakeClient().open(1));
+    raft.next();
+    offer(new FakeClient().open(2));
+
+    offer(client.read(1, "k"));
+    raft.nextLeadershipCheck().accept(0);
+
     assertThat(reads()).containsExactly(1L);
   }
 
+  /** A hand-written client may name its session, but not its last batch. */
   @Test
   void aReadWaitsForTheWritesThatItsClientSentBefore() throws Exception {
-    offer(client.open(1));
+    long session = openSession();
+    offer(client.put(session, 1, "k", "v"));
     FakeRaft.Submitted written = raft.next();
-    offer(client.read(1, "k"));
-    assertThat(raft.noLeadershipCheckBegan())
-        .as("no leadership check while an entry is in flight")
-        .isTrue();
+    offer(client.read(get(1).setSession(session).build()));
+    raft.nextLeadershipCheck().accept(raft.index());
+    assertThat(values()).isEmpty();
 
     raft.apply(written);
-    raft.nextLeadershipCheck().accept(raft.index());
 
-    assertThat(reads()).containsExactly(1L);
+    assertThat(values()).containsExactly("v");
   }
 
-  /** Otherwise a read could see what its client wrote after it. */
   @Test
-  void aWriteTakesTheWaitingReadsIntoItsEntry() throws Exception {
-    offer(client.open(1));
-    raft.apply(raft.next());
-    long session = client.sent().get(0).getOpened().getSession();
+  void aReadThatMayOvertakeWaitsOnlyForTheBatchThatItNames() throws Exception {
+    long session = openSession();
+    offer(client.put(session, 1, "k", "named"));
+    FakeRaft.Submitted named = raft.next();
+    offer(client.put(session, 2, "k", "concurrent"));
+    offer(client.read(get(1).setSession(session).setAfterSequence(1).setMayOvertake(true).build()));
+    raft.nextLeadershipCheck().accept(raft.index());
+
+    raft.apply(named);
+
+    assertThat(values()).containsExactly("named");
+  }
+
+  @Test
+  void noReadOvertakesABatchOfASessionThatItsClientHasGivenUp() throws Exception {
+    offer(client.put(openSession(), 1, "k", "v"));
+    FakeRaft.Submitted written = raft.next();
+    offer(client.read(get(1).setMayOvertake(true).build()));
+    raft.nextLeadershipCheck().accept(raft.index());
+
+    raft.apply(written);
+
+    assertThat(values()).containsExactly("v");
+  }
+
+  @Test
+  void aReadIsRejectedWithTheWriteThatItFollowsEvenIfItsCheckSucceedsLater() throws Exception {
+    offer(client.put(openSession(), 1, "k", "v"));
+    FakeRaft.Submitted unknown = raft.next();
     offer(client.read(1, "k"));
     LongConsumer late = raft.nextLeadershipCheck();
+
+    raft.giveUp(unknown);
+    late.accept(raft.index());
+
+    assertThat(reads()).isEmpty();
+    assertThat(client.sent().get(2).getRefusal().getRead()).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aReadNeitherSeesNorWaitsForALaterWrite(boolean isCheckFaster) throws Exception {
+    long session = openSession();
+    offer(client.read(1, "k"));
+    LongConsumer check = raft.nextLeadershipCheck();
     offer(client.put(session, 1, "k", "v"));
-    clock.addAndGet(Duration.ofMillis(2).toNanos());
     FakeRaft.Submitted entry = raft.next();
 
-    late.accept(raft.index());
-    assertThat(reads()).as("the entry holds the read").isEmpty();
-    raft.apply(entry);
+    if (!isCheckFaster) {
+      raft.apply(entry);
+    }
+    check.accept(raft.index());
 
-    List<ServerMessage> responses = client.sent().stream().filter(ServerMessage::hasRead).toList();
-    assertThat(responses).hasSize(1);
-    assertThat(responses.get(0).getRead().getResults(0).getFound()).isFalse();
+    assertThat(values()).containsExactly("");
   }
 
   @Test
@@ -137,13 +196,10 @@ class CommitterReadsTest {
     lost.accept(0);
     assertThat(reads()).containsExactly(1L);
 
-    // Checks are suspended for one second, so reads go directly through the log.
+    // The next read does not wait for another timeout.
     offer(client.read(2, "k"));
     raft.apply(raft.next());
-    clock.addAndGet(Duration.ofSeconds(1).toNanos());
-    offer(client.read(3, "k"));
-    raft.nextLeadershipCheck().accept(raft.index());
-    assertThat(reads()).containsExactly(1L, 2L, 3L);
+    assertThat(reads()).containsExactly(1L, 2L);
   }
 
   /** Another leader may have committed writes since the earlier check started. */
@@ -153,7 +209,6 @@ class CommitterReadsTest {
     LongConsumer late = raft.nextLeadershipCheck();
     clock.addAndGet(Duration.ofMillis(100).toNanos());
     raft.apply(raft.next());
-    clock.addAndGet(Duration.ofSeconds(1).toNanos());
     offer(client.read(2, "k"));
     LongConsumer next = raft.nextLeadershipCheck();
 
@@ -183,7 +238,7 @@ class CommitterReadsTest {
 
   @Test
   void manyReadsNeedSeveralLeadershipChecks() throws Exception {
-    int several = 2 * CommitQueue.MAX_ENTRY_REQUESTS + 1;
+    int several = 2 * ReadChecks.MAX_READS + 1;
     offer(client.read(1, "k"));
     LongConsumer first = raft.nextLeadershipCheck();
     for (int id = 2; id <= several + 1; id++) {
@@ -196,9 +251,7 @@ class CommitterReadsTest {
       raft.nextLeadershipCheck().accept(0);
       served.add(reads().size() - 1);
     }
-    assertThat(served)
-        .containsExactly(
-            CommitQueue.MAX_ENTRY_REQUESTS, 2 * CommitQueue.MAX_ENTRY_REQUESTS, several);
+    assertThat(served).containsExactly(ReadChecks.MAX_READS, 2 * ReadChecks.MAX_READS, several);
   }
 
   @Test
@@ -265,6 +318,23 @@ class CommitterReadsTest {
     return client.sent().stream()
         .filter(ServerMessage::hasRead)
         .map(response -> response.getRead().getId())
+        .toList();
+  }
+
+  private long openSession() throws InterruptedException {
+    offer(client.open(1));
+    raft.apply(raft.next());
+    return client.sent().get(0).getOpened().getSession();
+  }
+
+  private static Read.Builder get(long id) {
+    return Read.newBuilder().setId(id).addKeys(ByteString.copyFromUtf8("k"));
+  }
+
+  private List<String> values() {
+    return client.sent().stream()
+        .filter(ServerMessage::hasRead)
+        .map(response -> response.getRead().getResults(0).getValue().toStringUtf8())
         .toList();
   }
 }

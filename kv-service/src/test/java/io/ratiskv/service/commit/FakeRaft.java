@@ -16,13 +16,16 @@ import io.ratiskv.statemachine.core.KvState;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.SortedMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
@@ -67,6 +70,7 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
   private volatile KvState state = KvState.empty();
   private final BlockingQueue<Submitted> submitted = new LinkedBlockingQueue<>();
   private final BlockingQueue<LongConsumer> leadershipChecks = new LinkedBlockingQueue<>();
+  private final Queue<BooleanSupplier> waitingReaders = new ConcurrentLinkedQueue<>();
   private volatile boolean holdsChecks;
   private final AtomicLong index = new AtomicLong();
   private volatile long term = 1;
@@ -136,6 +140,11 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
     }
     reader.accept(state);
     return true;
+  }
+
+  @Override
+  public boolean readOnceApplied(long lowest, Consumer<KvState> reader) {
+    return readAt(lowest, reader) || waitingReaders.add(() -> readAt(lowest, reader));
   }
 
   @Override
@@ -286,6 +295,7 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
         submission.entry().toByteArray(),
         submission.message().listener());
     appliedTerm = term;
+    waitingReaders.removeIf(BooleanSupplier::getAsBoolean);
   }
 
   /** Simulates applying the entry that Raft appends at the start of a term. */

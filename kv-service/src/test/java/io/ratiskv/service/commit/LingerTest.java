@@ -66,6 +66,16 @@ class LingerTest {
     return entry;
   }
 
+  /** Returns the number of requests that the entry completes. */
+  private static int apply(PendingEntry entry) {
+    KvState state = KvState.empty();
+    entry.started(state);
+    for (int i = 0; i < entry.size(); i++) {
+      entry.replied(state, i, new Reply.Closed(1));
+    }
+    return entry.requests();
+  }
+
   private ReadChecks.Check beginCheck() {
     return (ReadChecks.Check) requireNonNull(queue.poll(now));
   }
@@ -76,8 +86,7 @@ class LingerTest {
     now += MILLISECONDS.toNanos(1);
     if (step instanceof PendingEntry entry) {
       queue.submitted();
-      queue.finished(entry);
-      return entry.size();
+      return apply(entry);
     }
     return step instanceof ReadChecks.Check check ? queue.takeReads(check).size() : 0;
   }
@@ -125,7 +134,7 @@ class LingerTest {
       assertThat(queue.takeReads(beginCheck())).hasSize(1);
     }
 
-    assertThat(submit().writes()).isEqualTo(1);
+    assertThat(submit().size()).isEqualTo(1);
   }
 
   @Test
@@ -144,12 +153,12 @@ class LingerTest {
   }
 
   @Test
-  void aReadReleasesItsOwnClientsRenewalAndSharesItsEntry() {
+  void aReadThatFollowsARenewalReleasesItAndNeedsNoCheck() {
     write(LINGER);
     write(LINGER, "holder");
     read(0, "holder");
 
-    assertThat(submit().size()).isEqualTo(3);
+    assertThat(apply(submit())).isEqualTo(3);
   }
 
   @Test
@@ -164,16 +173,14 @@ class LingerTest {
   }
 
   @Test
-  void aReadWaitsForItsOwnClientsRenewalInFlight() {
+  void aReadWaitsForTheRenewalInFlightThatItFollows() {
     now = LINGER;
     write(LINGER, "holder");
     PendingEntry renewal = submit();
 
     read(0, "holder");
-    assertThat(queue.poll(now)).isNull();
-
-    queue.finished(renewal);
-    assertThat(step()).isEqualTo(1);
+    assertThat(queue.takeReads(beginCheck())).isEmpty();
+    assertThat(apply(renewal)).isEqualTo(2);
   }
 
   @ParameterizedTest
@@ -186,7 +193,7 @@ class LingerTest {
     }
     write(LINGER, "holder");
 
-    assertThat(submit().size()).isEqualTo(2);
+    assertThat(apply(submit())).isEqualTo(2);
   }
 
   @Test
@@ -203,10 +210,10 @@ class LingerTest {
   @Test
   void theReadOfAFailedCheckDoesNotLingerWithALaterPing() {
     read(0);
-    ReadChecks.Check check = (ReadChecks.Check) requireNonNull(queue.poll(now));
+    beginCheck();
     read(LINGER);
 
-    queue.checkFailed(check);
+    queue.checkFailed();
 
     assertThat(step()).isEqualTo(2);
   }

@@ -33,7 +33,7 @@ class PendingEntryTest {
     }
     queue.submitted();
     before.refuse(Refusals.of(Code.UNAVAILABLE, "so that the next entry is due"));
-    entry = Objects.requireNonNull(add(client.read(4, "k")));
+    entry = Objects.requireNonNull(add(client.open(3)));
   }
 
   private PendingEntry add(Request request) {

@@ -83,7 +83,7 @@ class PipeliningTest {
     assertThat(submitsAfter(0, write())).isTrue();
     assertThat(submitsAfter(3, write())).isFalse();
     assertThat(submitsAfter(1, write())).isTrue();
-    assertThat(submitsAfter(5, new Read())).as("a read between writes").isTrue();
+    assertThat(submitsAfter(5, new Read())).as("a read needs no entry").isFalse();
   }
 
   @Test
@@ -149,7 +149,7 @@ class PipeliningTest {
     assertThat(queue.takeReads(two)).containsExactly(first, second);
     assertThat(queue.takeReads(one)).isEmpty();
     assertThat(submitsAfter(1, write())).isTrue();
-    assertThat(queue.takeReads(three)).as("its read is in the entry now").isEmpty();
+    assertThat(queue.takeReads(three)).as("an entry cancels no check").containsExactly(third);
   }
 
   @Test
@@ -164,18 +164,12 @@ class PipeliningTest {
   }
 
   @Test
-  void readsReturnToLeadershipChecksOnceTheWritesAreApplied() throws InterruptedException {
-    PendingEntry write = queue.add(write(), true);
-    queue.submitted();
-    nanos += TimeUnit.MILLISECONDS.toNanos(10);
-    PendingEntry barrier = queue.add(new Read(), true);
-    queue.submitted();
-    queue.finished(write);
-
-    assertThat(submitsAfter(10, new Read())).as("no barrier follows a barrier").isFalse();
-    queue.finished(barrier);
-
-    assertThat(queue.next()).isInstanceOf(ReadChecks.Check.class);
+  void readsGetTheirChecksWhileEntriesAreInFlight() throws InterruptedException {
+    for (int i = 0; i < 3; i++) {
+      assertThat(submitsAfter(10, write())).isTrue();
+      Read read = new Read();
+      assertThat(queue.takeReads(checkFor(read))).containsExactly(read);
+    }
   }
 
   /** The round-trip time is measured by another thread, so it can change between two readings. */
@@ -199,7 +193,8 @@ class PipeliningTest {
       } else if (action == 3 && !checks.isEmpty()) {
         ended.addAll(queue.takeReads(checks.remove()));
       } else if (action == 4 && !checks.isEmpty() && random.nextInt(4) == 0) {
-        queue.checkFailed(checks.remove());
+        checks.remove();
+        queue.checkFailed();
       }
       CommitQueue.Step step = queue.poll(nanos);
       if (step instanceof PendingEntry entry) {
@@ -211,7 +206,10 @@ class PipeliningTest {
       assertThat(nanos).as("no request is lost").isLessThan(TimeUnit.MINUTES.toNanos(1));
     }
 
-    assertThat(ended).isEqualTo(added);
+    for (Class<?> kind : List.of(Read.class, Write.class)) {
+      assertThat(ended.stream().filter(kind::isInstance).toList())
+          .isEqualTo(added.stream().filter(kind::isInstance).toList());
+    }
   }
 
   private ReadChecks.Check checkFor(Read read) throws InterruptedException {

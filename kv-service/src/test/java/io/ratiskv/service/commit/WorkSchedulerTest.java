@@ -68,6 +68,19 @@ class WorkSchedulerTest {
   }
 
   @Test
+  void aScanFollowsTheWritesOfItsOriginButNotThoseThatAreHeldBack() throws Exception {
+    write("a1", 0);
+    write("a2", 10 * SHARE);
+    committer.offer(new Scanning("a3", ended));
+    committer.offer(new Scanning("b1", ended));
+
+    assertThat(next()).containsExactly("a1", "a2");
+    raft.apply(inFlight);
+
+    assertThat(ended).containsExactly("z0", "b1", "a1", "a3", "a2");
+  }
+
+  @Test
   void closingRejectsTheRequestsThatAreHeldBack() throws Exception {
     write("a1", 2 * SHARE);
     assertThat(committer.load().waiting()).isEqualTo(1);
@@ -143,6 +156,11 @@ class WorkSchedulerTest {
   private record Writing(String name, int steps, List<String> ended)
       implements Named, Request.Write {
     @Override
+    public String origin() {
+      return name.substring(0, 1);
+    }
+
+    @Override
     public Command command() {
       return Command.newBuilder()
           .setPrincipal(name)
@@ -157,6 +175,18 @@ class WorkSchedulerTest {
   }
 
   private record Reading(String name, List<String> ended) implements Named, Request.ReadOnly {
+    @Override
+    public void serve(KvState state) {
+      ended.add(name);
+    }
+  }
+
+  private record Scanning(String name, List<String> ended) implements Named, Request.ReadOnly {
+    @Override
+    public String origin() {
+      return name.substring(0, 1);
+    }
+
     @Override
     public void serve(KvState state) {
       ended.add(name);

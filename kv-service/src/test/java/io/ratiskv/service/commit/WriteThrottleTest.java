@@ -25,7 +25,7 @@ class WriteThrottleTest {
     assertThat(throttle.hold(bulk.put(1, 1, "k", LARGE), 0)).isFalse();
   }
 
-  private Request held(Request request) {
+  private Request.Write held(Request.Write request) {
     assertThat(throttle.hold(request, 0)).isTrue();
     return request;
   }
@@ -37,30 +37,29 @@ class WriteThrottleTest {
   }
 
   @Test
-  void theReadsAndSmallWritesOfOtherClientsDoNotWait() {
+  void theSmallWritesOfOtherClientsDoNotWait() {
     held(bulk.put(1, 2, "k", LARGE));
-    assertThat(throttle.hold(other.read(1, "k"), 0)).isFalse();
     assertThat(throttle.hold(other.put(2, 1, "k", "small"), 0)).isFalse();
   }
 
   @Test
   void clientsTakeTurnsAndKeepTheirOrderEvenWhenTheLimitEnds() {
     Request first = held(bulk.put(1, 2, "k", LARGE));
-    Request read = held(bulk.read(1, "k"));
-    Request second = held(bulk.put(1, 3, "k", LARGE));
+    Request small = held(bulk.put(1, 3, "k", ""));
+    Request second = held(bulk.put(1, 4, "k", LARGE));
     Request ofOther = held(other.put(2, 1, "k", LARGE));
     assertThat(releasedAt(0)).isEmpty();
-    assertThat(releasedAt(1)).containsExactly(first, read);
+    assertThat(releasedAt(1)).containsExactly(first, small);
 
     throttle.setRate(Long.MAX_VALUE);
-    Request last = held(bulk.read(2, "k"));
+    Request last = held(bulk.put(1, 5, "k", ""));
     assertThat(releasedAt(2)).containsExactly(ofOther, second, last);
     assertThat(throttle.heldBytes()).isZero();
   }
 
   @Test
   void theWritesOfAClosedStreamDoNotUseTheRate() {
-    Request abandoned = held(bulk.put(1, 2, "k", LARGE));
+    Request.Write abandoned = held(bulk.put(1, 2, "k", LARGE));
     Request ofOther = held(other.put(2, 1, "k", LARGE));
     bulk.disconnect();
     assertThat(throttle.removeAbandoned()).containsExactly(abandoned);

@@ -14,11 +14,15 @@ import io.ratiskv.service.StubbedRaft;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
@@ -95,6 +99,47 @@ class PeerStreamTest {
               ask("n2");
               return terms.size() > 1;
             });
+  }
+
+  /** With gRPC's own backoff, the tenth attempt would come after two minutes. */
+  @Test
+  void thePausesBetweenAttemptsToReachAStoppedPeerDoNotGrow() throws Exception {
+    try (ServerSocketChannel closing = ServerSocketChannel.open()) {
+      closing.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+      closing.configureBlocking(false);
+      port = closing.socket().getLocalPort();
+      AtomicInteger attempts = new AtomicInteger();
+
+      await()
+          .pollInterval(Duration.ofMillis(10))
+          .until(
+              () -> {
+                ask("n2");
+                try (SocketChannel attempt = closing.accept()) {
+                  return attempt != null && attempts.incrementAndGet() == 10;
+                }
+              });
+    }
+  }
+
+  @Test
+  void aConnectionThatFallsSilentIsReplaced() throws Exception {
+    Silent silent = new Silent();
+    server.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
+    server = listen(port, silent);
+    ask("n2");
+    silent.awaitQuestions(1);
+    silent.answer(0, 7);
+
+    await()
+        .until(
+            () -> {
+              ask("n2");
+              return silent.questions.stream().distinct().count() == 2;
+            });
+    silent.answer(silent.questions.size() - 1, 8);
+
+    await().until(() -> terms.equals(List.of(7L, 8L)));
   }
 
   @Test

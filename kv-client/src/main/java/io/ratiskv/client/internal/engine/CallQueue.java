@@ -2,6 +2,8 @@ package io.ratiskv.client.internal.engine;
 
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.Pacing;
+import io.ratiskv.protocol.RecentMinimum;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +24,9 @@ final class CallQueue<C extends PendingCall<?>> {
   private final ArrayDeque<C> calls = new ArrayDeque<>();
   private long operations;
   private long bytes;
+
+  /** The response time of this queue's batches. Those of another may wait for no disk. */
+  private final RecentMinimum latency = new RecentMinimum(Duration.ofSeconds(2));
 
   /** When the last batch was removed from the queue. */
   private long takenNanos = System.nanoTime();
@@ -52,7 +57,7 @@ final class CallQueue<C extends PendingCall<?>> {
    * Returns whether to send the next batch now.
    *
    * @param oldestSentNanos when the oldest of the batches in flight was sent
-   * @param latencyNanos the minimum recent response time
+   * @param latencyNanos the minimum recent response time of any request
    */
   boolean isDue(int inFlight, long oldestSentNanos, long latencyNanos, long now) {
     if (calls.isEmpty()) {
@@ -60,10 +65,17 @@ final class CallQueue<C extends PendingCall<?>> {
     }
     // With 16 operations a third batch is worth its cost, with 64 a fourth, and so on.
     boolean isLarge = isFull() || operations >= 1L << (2 * inFlight);
+    long roundTrip = Math.max(latencyNanos, latency.get());
     long wait =
-        PACING.waitNanos(inFlight, isLarge, now - oldestSentNanos, now - takenNanos, latencyNanos);
+        PACING.waitNanos(inFlight, isLarge, now - oldestSentNanos, now - takenNanos, roundTrip);
     dueNanos = now + wait;
     return wait == 0;
+  }
+
+  /** Records the response to a batch. */
+  void answered(long sentNanos) {
+    long now = System.nanoTime();
+    latency.add(now - sentNanos, now);
   }
 
   /** Returns when a paced batch becomes due, or {@code moment} if that is earlier. */
@@ -90,6 +102,20 @@ final class CallQueue<C extends PendingCall<?>> {
   boolean holdsUpTo(long ticket) {
     C first = calls.peek();
     return first != null && first.ticket() <= ticket;
+  }
+
+  /** Returns the ticket of the first call that is not a renewal, or {@link Long#MAX_VALUE}. */
+  long firstTicket() {
+    return firstTicket(calls);
+  }
+
+  static long firstTicket(Iterable<? extends PendingCall<?>> calls) {
+    for (PendingCall<?> call : calls) {
+      if (call.ticket() != 0) {
+        return call.ticket();
+      }
+    }
+    return Long.MAX_VALUE;
   }
 
   /** Removes the next batch: the leading calls that pass the test, as far as they fit. */

@@ -137,6 +137,16 @@ public final class Engine implements Connection.Owner {
         () -> {});
   }
 
+  /** Makes all later gets see the writes so far, because a caller continues without its result. */
+  public void orderReads() {
+    lock.lock();
+    try {
+      calls.orderReads();
+    } finally {
+      lock.unlock();
+    }
+  }
+
   public ScanCall scan(ScanRequest request, long timeoutNanos) {
     return begin(new ScanCall(request, leader, completions::execute, timeoutNanos));
   }

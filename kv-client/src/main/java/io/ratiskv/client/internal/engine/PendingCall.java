@@ -53,7 +53,7 @@ public abstract sealed class PendingCall<A> permits PendingRead, PendingResolve,
    * Creates a call whose timeout starts now.
    *
    * @param direct whether completing the call runs no application code, so that any thread may do
-   *     it
+   *     it. A thread must then wait for a write, or else call {@link Engine#orderReads}
    */
   PendingCall(long timeoutNanos, boolean direct) {
     this.timeoutNanos = timeoutNanos;

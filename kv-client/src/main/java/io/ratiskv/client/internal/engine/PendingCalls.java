@@ -10,6 +10,7 @@ import io.ratiskv.protocol.v1.Fenced;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -25,8 +26,14 @@ final class PendingCalls {
   private final Completions completions;
   private final Resolves resolves;
   private final Writes writes;
-  private final Reads reads;
+  private final Reads afterAbandoned;
+  private final Reads afterContinued;
+  private final Reads afterAll;
   private final Reads unconfirmed;
+
+  /** The four fields above. */
+  private final List<Reads> reads;
+
   private final StaleGets stale;
 
   /** In call order. Settled calls are removed by the next tick, or earlier from the head. */
@@ -36,6 +43,12 @@ final class PendingCalls {
   private long deadlineNanos = System.nanoTime() + FAR_NANOS;
 
   private long lastTicket;
+
+  /** The tickets of the last writes that each {@link ReadOrder} includes. */
+  private long lastAbandoned;
+
+  private long lastContinued;
+
   private boolean sessionClosed;
 
   PendingCalls(Completions completions, StaleGets stale, Tuning tuning) {
@@ -43,8 +56,11 @@ final class PendingCalls {
     this.stale = stale;
     resolves = new Resolves(completions, tuning);
     writes = new Writes(completions, resolves, tuning);
-    reads = new Reads(completions, writes, tuning);
-    unconfirmed = Reads.unconfirmed(completions, tuning);
+    afterContinued = new Reads(completions, writes, tuning, 0);
+    afterAbandoned = new Reads(completions, writes, tuning, 1L << 60);
+    afterAll = new Reads(completions, writes, tuning, 1L << 61);
+    unconfirmed = new Reads(completions, null, tuning, 1L << 62);
+    reads = List.of(afterAll, afterContinued, afterAbandoned, unconfirmed);
   }
 
   void add(PendingCall<?> call) {
@@ -56,13 +72,38 @@ final class PendingCalls {
     call.setTicket(++lastTicket);
     if (call instanceof PendingWrite write) {
       writes.add(write);
+      if (!write.isDirect()) {
+        lastContinued = lastTicket;
+      }
     } else if (call instanceof PendingRead read && read.isStale()) {
       stale.add(read);
     } else if (call instanceof PendingRead read) {
-      (read.skipsQuorumCheck() ? unconfirmed : reads).add(read);
+      addRead(read);
     } else if (call instanceof PendingResolve resolve) {
       resolves.add(resolve);
     }
+  }
+
+  private void addRead(PendingRead read) {
+    if (read.skipsQuorumCheck()) {
+      unconfirmed.add(read);
+      return;
+    }
+    switch (read.order()) {
+      case AFTER_ABANDONED_WRITES -> afterAbandoned.add(read.after(lastAbandoned));
+      case AFTER_CONTINUED_WRITES -> afterContinued.add(read.after(lastContinued));
+      case AFTER_ALL_WRITES -> afterAll.add(read.after(lastTicket));
+    }
+  }
+
+  /** Makes all later reads see the writes so far. */
+  void orderReads() {
+    abandonedUpTo(lastTicket);
+  }
+
+  private void abandonedUpTo(long ticket) {
+    lastAbandoned = Math.max(lastAbandoned, ticket);
+    lastContinued = Math.max(lastContinued, ticket);
   }
 
   /** Lets a watch start before the writes that are added from now on. */
@@ -113,29 +154,33 @@ final class PendingCalls {
 
   /** Returns when the next backoff or pacing delay ends, or {@code moment} if that is earlier. */
   long backoffEndOr(long moment, long now) {
-    long paced = reads.queue.dueOr(writes.queue.dueOr(moment, now), now);
-    paced = unconfirmed.backoff.endOr(unconfirmed.queue.dueOr(paced, now));
-    return resolves.backoffEndOr(reads.backoff.endOr(writes.backoff.endOr(paced)));
+    long end = writes.backoff.endOr(writes.queue.dueOr(moment, now));
+    for (Reads each : reads) {
+      end = each.backoff.endOr(each.queue.dueOr(end, now));
+    }
+    return resolves.backoffEndOr(end);
   }
 
   /** Returns whether the waiting writes, reads or stale gets fill a batch. */
   boolean hasFullBatch() {
-    return writes.queue.isFull() || reads.queue.isFull() || stale.hasFullBatch();
+    return writes.queue.isFull()
+        || afterContinued.queue.isFull()
+        || afterAbandoned.queue.isFull()
+        || afterAll.queue.isFull()
+        || stale.hasFullBatch();
   }
 
   /** Handles a new stream to the leader, on which all in-flight requests must be resent. */
   void connected(Connection to) {
     resolves.connected(to);
     writes.connected(to);
-    reads.connected();
-    unconfirmed.connected();
+    reads.forEach(Reads::connected);
   }
 
   void pump(Connection to, long now) {
     resolves.pump(to, writes, now);
     writes.pump(to, deadlineNanos, now);
-    reads.pump(to, now);
-    unconfirmed.pump(to, now);
+    reads.forEach(each -> each.pump(to, now));
   }
 
   /**
@@ -153,6 +198,9 @@ final class PendingCalls {
           Failure why = call.isSettled() ? null : reason.apply(call);
           if (why != null) {
             completions.giveUp(call, why);
+            if (call instanceof PendingWrite write && write.id() != null) {
+              abandonedUpTo(write.ticket());
+            }
           } else if (!call.isSettled()) {
             includeDeadline(call, now);
           }
@@ -160,8 +208,7 @@ final class PendingCalls {
         });
     if (completions.unsettled() < before) {
       writes.queue.removeSettled();
-      reads.queue.removeSettled();
-      unconfirmed.queue.removeSettled();
+      reads.forEach(each -> each.queue.removeSettled());
       stale.removeSettled();
       resolves.removeSettled(on);
     }
@@ -186,8 +233,7 @@ final class PendingCalls {
             from);
       }
       case READ -> {
-        reads.onResponse(message.getRead(), from);
-        unconfirmed.onResponse(message.getRead(), from);
+        reads.forEach(each -> each.onResponse(message.getRead(), from));
       }
       case CLOSED -> sessionClosed = true;
       case REFUSAL -> onRefusal(message.getRefusal(), from, now);
@@ -222,8 +268,7 @@ final class PendingCalls {
         }
       }
       case READ -> {
-        reads.onRefusal(refusal, by, now);
-        unconfirmed.onRefusal(refusal, by, now);
+        reads.forEach(each -> each.onRefusal(refusal, by, now));
       }
       case CLOSING -> sessionClosed = true;
       case SUBJECT_NOT_SET -> {

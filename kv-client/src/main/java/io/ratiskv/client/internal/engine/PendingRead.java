@@ -23,6 +23,10 @@ public final class PendingRead extends PendingCall<List<ReadResult>> {
   private List<Long> knownVersions = List.of();
   private boolean skipsQuorumCheck;
   private boolean isInTransaction;
+  private ReadOrder order = ReadOrder.AFTER_CONTINUED_WRITES;
+
+  /** The read must see its client's writes up to this ticket. Guarded by the engine's lock. */
+  private long afterTicket;
 
   /** Set before the call is settled with results. */
   private long storeVersion;
@@ -62,6 +66,25 @@ public final class PendingRead extends PendingCall<List<ReadResult>> {
     isInTransaction = true;
     knownVersions = versions;
     skipsQuorumCheck = skipsCheck;
+  }
+
+  /** Sets which writes the read must see, before it is submitted. Returns this read. */
+  public PendingRead inOrder(ReadOrder wanted) {
+    order = wanted;
+    return this;
+  }
+
+  ReadOrder order() {
+    return order;
+  }
+
+  PendingRead after(long ticket) {
+    afterTicket = ticket;
+    return this;
+  }
+
+  long afterTicket() {
+    return afterTicket;
   }
 
   boolean knowsVersions() {

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the linearizable reads, those that skip the quorum check, or the stale gets. A read is
- * batched with other queued reads, and a linearizable one waits until the writes called before it
- * have been sent. A read without a response is retried under a new ID, which is safe because it has
- * no side effects. Guarded by the engine's lock.
+ * batched with other queued reads, and a linearizable one waits until the writes of its {@link
+ * ReadOrder} have been sent. A read without a response is retried under a new ID, which is safe
+ * because it has no side effects. Guarded by the engine's lock.
  */
 final class Reads {
   /**
@@ -77,17 +77,12 @@ final class Reads {
 
   private long lastId;
 
-  Reads(Completions completions, @Nullable Writes writes, Tuning tuning) {
+  /** Numbers the requests after {@code lastId}. Instances on one stream need disjoint IDs. */
+  Reads(Completions completions, @Nullable Writes writes, Tuning tuning, long lastId) {
     this.completions = completions;
     this.writes = writes;
     this.backoff = new Backoff(tuning);
-  }
-
-  /** Creates the reads that skip the quorum check. Their IDs differ from the linearizable ones'. */
-  static Reads unconfirmed(Completions completions, Tuning tuning) {
-    Reads reads = new Reads(completions, null, tuning);
-    reads.lastId = 1L << 62;
-    return reads;
+    this.lastId = lastId;
   }
 
   void add(PendingRead read) {
@@ -125,12 +120,17 @@ final class Reads {
     while (!backoff.isOn(now)
         && queue.isDue(inFlight.size(), oldestSentNanos(now), to.latencyNanos(), now)
         && (writes == null || writes.areAllSent(to))) {
-      List<PendingRead> reads =
-          queue.take(read -> writes == null || !writes.mustPrecede(read), now);
+      long firstUnsent = writes == null ? Long.MAX_VALUE : writes.queue.firstTicket();
+      List<PendingRead> reads = queue.take(read -> read.afterTicket() < firstUnsent, now);
       if (reads.isEmpty()) {
         return;
       }
-      int keys = reads.stream().mapToInt(PendingRead::weight).sum();
+      int keys = 0;
+      long afterTicket = 0;
+      for (PendingRead read : reads) {
+        keys += read.weight();
+        afterTicket = Math.max(afterTicket, read.afterTicket());
+      }
       Request request =
           new Request(
               ++lastId,
@@ -138,7 +138,7 @@ final class Reads {
               now,
               new ArrayList<>(reads),
               Arrays.asList(new ReadResult[keys]));
-      long after = writes == null || request.session == 0 ? 0 : writes.lastSequence();
+      long after = writes == null || request.session == 0 ? 0 : writes.lastSequence(afterTicket);
       inFlight.put(request.id, request);
       to.send(request.id, now, () -> message(request, reads, after));
     }
@@ -157,7 +157,8 @@ final class Reads {
         Read.newBuilder()
             .setId(request.id)
             .setSession(request.session)
-            .setAfterSequence(afterSequence);
+            .setAfterSequence(afterSequence)
+            .setMayOvertake(writes != null);
     reads.forEach(call -> read.addAllKeys(call.keys()));
     if (reads.stream().anyMatch(PendingRead::knowsVersions)) {
       reads.forEach(call -> read.addAllKnownVersions(call.knownVersions()));
@@ -207,6 +208,7 @@ final class Reads {
       next += read.weight();
     }
     if (isComplete) {
+      queue.answered(request.sentNanos);
       end(request, by);
     } else {
       // The values of a whole request may exceed the heap.

@@ -47,7 +47,7 @@ final class StaleGets {
    * @param wake runs {@link #pump} in a new step; called without the lock
    */
   StaleGets(Completions completions, LeaderConnection leader, StaleScans scans, Runnable wake) {
-    this.reads = new Reads(completions, null, leader.tuning());
+    this.reads = new Reads(completions, null, leader.tuning(), 0);
     this.completions = completions;
     this.leader = leader;
     this.scans = scans;

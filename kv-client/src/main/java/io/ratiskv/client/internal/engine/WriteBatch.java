@@ -46,6 +46,11 @@ final class WriteBatch {
     return id.sequence();
   }
 
+  /** Like {@link CallQueue#firstTicket()}. */
+  long firstTicket() {
+    return CallQueue.firstTicket(writes);
+  }
+
   void send(Connection to, long firstUnanswered, long now) {
     sends++;
     sentNanos = now;

@@ -106,8 +106,7 @@ final class Writes {
       early.add(write);
     }
     if (write.isUrgent()) {
-      // Reads check only the ticket at the head of the queue. Ticket 0 makes them wait, so that
-      // they cannot overtake the writes behind this one.
+      // Ticket 0 waits for no starting watch, and no read waits for it.
       write.setTicket(0);
       queue.addFirst(write);
     } else {
@@ -129,18 +128,18 @@ final class Writes {
     return true;
   }
 
-  /** Returns whether a write that was called before the read is still queued. */
-  boolean mustPrecede(PendingRead read) {
-    return queue.holdsUpTo(read.ticket());
-  }
-
   /** Returns the session whose writes a read must observe; 0 if there are no such writes. */
   long sessionForReads() {
     return session.isConfirmed ? session.id : 0;
   }
 
-  long lastSequence() {
-    return session.nextSequence - 1;
+  /** Returns the last batch that has a response, or a write with this ticket or an earlier one. */
+  long lastSequence(long ticket) {
+    long last = session.firstUnanswered() - 1;
+    for (WriteBatch batch : session.inFlight) {
+      last = batch.firstTicket() <= ticket ? batch.sequence() : last;
+    }
+    return last;
   }
 
   /** Prepares the session for a new stream, or abandons it if the cluster's epoch has changed. */
@@ -339,6 +338,7 @@ final class Writes {
   void onResponse(BatchId id, BatchResponse response, Connection by) {
     WriteBatch batch = find(id);
     if (batch != null) {
+      queue.answered(batch.sentNanos());
       backoff.reset();
       end(batch, by);
       batch.onResponse(response, completions, resolves);

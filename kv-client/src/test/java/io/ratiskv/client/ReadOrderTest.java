@@ -1,0 +1,132 @@
+package io.ratiskv.client;
+
+import static io.ratiskv.client.Harness.result;
+import static io.ratiskv.client.Messages.applied;
+import static io.ratiskv.client.Messages.found;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.client.internal.engine.ReadOrder;
+import io.ratiskv.protocol.v1.Batch;
+import io.ratiskv.protocol.v1.Read;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests which of its client's pending writes a get asks the leader to wait for. */
+@Timeout(60)
+@SuppressWarnings("FutureReturnValueIgnored") // These tests check the sent messages.
+class ReadOrderTest {
+  private final ScriptedTransport transport = new ScriptedTransport();
+  private final KvClient kv = Harness.scripted(transport).build();
+  private final ScriptedTransport.Session stream = Harness.ready(transport, kv.async());
+
+  @AfterEach
+  void close() {
+    kv.close();
+  }
+
+  @Test
+  void aGetFollowsAnAsynchronousWriteButNotTheBlockingWriteOfAnotherThread() {
+    kv.async().put("k", "asynchronous");
+    Batch asynchronous = stream.takeBatch();
+    inAnotherThread(() -> kv.put("k", "blocking"));
+
+    assertThat(lastFollowedBy(kv.async())).isEqualTo(asynchronous.getSequence());
+  }
+
+  @Test
+  void aGetFollowsAWriteThatHasTimedOut() {
+    assertThatThrownBy(() -> kv.withTimeout(Duration.ofMillis(1)).put("k", "v"))
+        .isInstanceOf(DeadlineExceededException.class);
+
+    assertFollowedByEveryGet(stream.takeBatch());
+  }
+
+  @Test
+  void aGetFollowsAWriteThatWasInterrupted() {
+    Thread.currentThread().interrupt();
+    assertThatThrownBy(() -> kv.put("k", "v")).isInstanceOf(KvInterruptedException.class);
+    assertThat(Thread.interrupted()).isTrue();
+
+    assertFollowedByEveryGet(stream.takeBatch());
+  }
+
+  @Test
+  void aGetDoesNotFollowARenewal() {
+    lease().renew();
+    Batch renewal = stream.takeBatch();
+
+    assertThat(lastFollowedBy(kv.async())).isLessThan(renewal.getSequence());
+  }
+
+  @Test
+  void aGetFollowsTheCloseOfALeaseForWhichNobodyWaits() {
+    lease().close(Duration.ZERO);
+
+    assertFollowedByEveryGet(stream.takeBatch());
+  }
+
+  @Test
+  void aGetFollowsAReleaseForWhichNobodyWaits() {
+    lease().release(Duration.ZERO);
+
+    assertFollowedByEveryGet(stream.takeBatch());
+  }
+
+  @Test
+  void aGetFollowsAPendingCloseOnceASecondCloseHasReturned() {
+    KeptLease lease = lease();
+    lease.closeSoon();
+    Batch close = stream.takeBatch();
+    assertThat(lastFollowedBy(kv.async())).isLessThan(close.getSequence());
+
+    lease.close();
+
+    assertFollowedByEveryGet(close);
+  }
+
+  @Test
+  void getsThatFollowMoreWritesDoNotHoldUpTheOthers() {
+    Batch blocking = inAnotherThread(() -> kv.put("k", "blocking"));
+    for (int i = 0; i < 2; i++) {
+      kv.async().withReadOrder(ReadOrder.AFTER_ALL_WRITES).get("k");
+      assertThat(stream.takeRead().getAfterSequence()).isEqualTo(blocking.getSequence());
+    }
+    assertThat(lastFollowedBy(kv.async())).isZero();
+
+    kv.async().put("k", "asynchronous");
+    stream.takeBatch();
+    assertThat(lastFollowedBy(kv.async().withReadOrder(ReadOrder.AFTER_ABANDONED_WRITES))).isZero();
+  }
+
+  private void assertFollowedByEveryGet(Batch batch) {
+    for (ReadOrder order : ReadOrder.values()) {
+      assertThat(lastFollowedBy(kv.async().withReadOrder(order))).isEqualTo(batch.getSequence());
+    }
+  }
+
+  /** Makes a get, and returns the last batch that it follows. */
+  private long lastFollowedBy(AsyncKvClient client) {
+    CompletableFuture<GetResult> get = client.get("k");
+    Read read = stream.takeRead();
+    stream.reply(found(read, 0, List.of("v")));
+    assertThat(result(get).valueAsString()).isEqualTo("v");
+    assertThat(read.getMayOvertake()).isTrue();
+    return read.getAfterSequence();
+  }
+
+  private Batch inAnotherThread(Runnable write) {
+    CompletableFuture.runAsync(write, task -> new Thread(task).start());
+    return stream.takeBatch();
+  }
+
+  private KeptLease lease() {
+    CompletableFuture<Lease> lease = kv.async().lease(Duration.ofHours(1));
+    stream.reply(applied(stream.takeBatch(), 10));
+    return (KeptLease) result(lease);
+  }
+}
