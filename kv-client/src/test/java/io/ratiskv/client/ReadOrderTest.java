@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 @SuppressWarnings("FutureReturnValueIgnored") // These tests check the sent messages.
 class ReadOrderTest {
   private final ScriptedTransport transport = new ScriptedTransport();
-  private final KvClient kv = Harness.scripted(transport).build();
+  private final KvClient kv = Harness.scripted(transport).maxBufferedReadBytes(3 << 19).build();
   private final ScriptedTransport.Session stream = Harness.ready(transport, kv.async());
 
   @AfterEach
@@ -101,6 +101,19 @@ class ReadOrderTest {
     kv.async().put("k", "asynchronous");
     stream.takeBatch();
     assertThat(lastFollowedBy(kv.async().withReadOrder(ReadOrder.AFTER_ABANDONED_WRITES))).isZero();
+  }
+
+  @Test
+  void theIncompleteReadsOfAllOrdersShareOneLimit() {
+    var largest = kv.async().withReadOrder(ReadOrder.AFTER_ALL_WRITES).getAll("a", "b");
+    Read first = stream.takeRead();
+    kv.async().getAll("c", "d");
+    stream.reply(found(first, 0, List.of("x".repeat(1_000_000))));
+    stream.reply(found(stream.takeRead(), 0, List.of("x".repeat(900_000))));
+    stream.reply(found(first, 1, List.of("")));
+
+    assertThatThrownBy(() -> result(largest).get(0).value())
+        .isInstanceOf(OverloadedException.class);
   }
 
   private void assertFollowedByEveryGet(Batch batch) {

@@ -54,7 +54,8 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
   /** The backoff before a failed stream is reopened. */
   private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
-  private static final int CONNECT_TIMEOUT_MILLIS = 700;
+  /** Two round trips are added to this time and the next. */
+  private static final long CONNECT_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
 
   /** A connection that has worked is replaced once it has owed a response for this long. */
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -142,7 +143,7 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
     } else if (stream.mayReopen()) {
       stream.channel.resetConnectBackoff();
       stream = open(voter, stream.channel);
-    } else if (stream.hasFallenSilent()) {
+    } else if (stream.isSilentFor(SILENCE_NANOS + 2 * raft.roundTripNanos())) {
       streams.remove(voter);
       stream.channel.shutdownNow();
       stream = open(voter, connect(voter));
@@ -154,13 +155,14 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
   }
 
   private ManagedChannel connect(Voter voter) {
+    long timeoutMillis = TimeUnit.NANOSECONDS.toMillis(CONNECT_NANOS + 2 * raft.roundTripNanos());
     NettyChannelBuilder builder =
         NettyChannelBuilder.forTarget(ServerNames.target(voter.endpoint()))
             // Saves a thread handoff per response.
             .directExecutor()
             // A fixed window disables the pings that gRPC uses to tune flow control.
             .flowControlWindow(Limits.MAX_MESSAGE_BYTES)
-            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
+            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) timeoutMillis)
             .keepAliveTime(10, TimeUnit.SECONDS)
             .keepAliveTimeout(5, TimeUnit.SECONDS);
     return (tls == null ? builder.usePlaintext() : builder.sslContext(tls)).build();
@@ -217,8 +219,8 @@ public final class ReadIndex implements LeadershipCheck, AutoCloseable {
     }
 
     /** A new connection never counts as silent, because its handshake may be slow. */
-    synchronized boolean hasFallenSilent() {
-      return hasResponded && !pending.isEmpty() && System.nanoTime() - owedNanos > SILENCE_NANOS;
+    synchronized boolean isSilentFor(long nanos) {
+      return hasResponded && !pending.isEmpty() && System.nanoTime() - owedNanos > nanos;
     }
 
     /** Sends a term query, unless the stream is closed or too many queries are pending. */

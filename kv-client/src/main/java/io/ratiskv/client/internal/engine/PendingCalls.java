@@ -59,6 +59,7 @@ final class PendingCalls {
     afterContinued = new Reads(completions, writes, tuning, 0);
     afterAbandoned = new Reads(completions, writes, tuning, 1L << 60);
     afterAll = new Reads(completions, writes, tuning, 1L << 61);
+    Reads.shareLimit(List.of(afterContinued, afterAbandoned, afterAll));
     unconfirmed = new Reads(completions, null, tuning, 1L << 62);
     reads = List.of(afterAll, afterContinued, afterAbandoned, unconfirmed);
   }

@@ -75,6 +75,9 @@ final class Reads {
   /** The writes that the reads must see; null unless they are linearizable. */
   private final @Nullable Writes writes;
 
+  /** The instances whose incomplete reads count against one limit, including this one. */
+  private List<Reads> sharers = List.of(this);
+
   private long lastId;
 
   /** Numbers the requests after {@code lastId}. Instances on one stream need disjoint IDs. */
@@ -83,6 +86,11 @@ final class Reads {
     this.writes = writes;
     this.backoff = new Backoff(tuning);
     this.lastId = lastId;
+  }
+
+  /** Makes instances share the limit on the values of incomplete reads. */
+  static void shareLimit(List<Reads> all) {
+    all.forEach(each -> each.sharers = all);
   }
 
   void add(PendingRead read) {
@@ -222,10 +230,10 @@ final class Reads {
 
   /** Drops the values of the largest incomplete read if those of all exceed the limit. */
   private void limitBuffered() {
-    long bytes = inFlight.values().stream().mapToLong(Request::bufferedBytes).sum();
+    List<Request> all = sharers.stream().flatMap(each -> each.inFlight.values().stream()).toList();
+    long bytes = all.stream().mapToLong(Request::bufferedBytes).sum();
     if (bytes > completions.maxReadBytes()) {
-      Request largest =
-          Collections.max(inFlight.values(), Comparator.comparingLong(Request::bufferedBytes));
+      Request largest = Collections.max(all, Comparator.comparingLong(Request::bufferedBytes));
       PendingRead read = largest.reads.get(0);
       String text =
           "the values of incomplete reads take %s bytes, limit %s; read fewer keys at a time"

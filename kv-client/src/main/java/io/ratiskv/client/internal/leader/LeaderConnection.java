@@ -28,7 +28,9 @@ public final class LeaderConnection {
   private static final ClientLog LOG = ClientLog.of(LeaderConnection.class);
 
   private static final Failure REQUEST_STALLED =
-      unavailable("the leader responds to other requests, but has not answered this one");
+      unavailable(
+          "the leader responds to other requests, but has not answered this one; its disks may"
+              + " be slow");
   private static final Failure LEADER_SLOW =
       unavailable("the leader is responsive, but the network or its disks are slow");
 
