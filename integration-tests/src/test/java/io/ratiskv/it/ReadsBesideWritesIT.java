@@ -1,0 +1,233 @@
+package io.ratiskv.it;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.client.Change;
+import io.ratiskv.client.Codec;
+import io.ratiskv.client.Entry;
+import io.ratiskv.client.Firewall;
+import io.ratiskv.client.GetResult;
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvClientBuilder;
+import io.ratiskv.client.KvMap;
+import io.ratiskv.client.LabNetwork;
+import io.ratiskv.client.WatchListener;
+import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.protocol.v1.AdminGrpc;
+import io.ratiskv.protocol.v1.GetStatusRequest;
+import io.ratiskv.redis.RedisServer;
+import io.ratiskv.service.http.DataApi;
+import io.ratiskv.service.http.HttpServer;
+import io.ratiskv.service.security.Security;
+import io.ratiskv.service.security.SecurityConfig;
+import io.ratiskv.testing.Slow;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.ratis.thirdparty.io.grpc.Grpc;
+import org.apache.ratis.thirdparty.io.grpc.InsecureChannelCredentials;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Shows which reads wait for a write. The followers' acknowledgements are held back, so a write of
+ * "new" over "old" cannot commit until the test allows it.
+ */
+@Slow
+class ReadsBesideWritesIT {
+  private static final KeyRange RANGE = KeyRange.prefix("m/");
+  private static final String KEY = "m/k";
+
+  /** Long election timeouts keep the leader in office while it gets no acknowledgements. */
+  private final KvCluster cluster =
+      KvCluster.of(3).withElectionTimeouts(Duration.ofSeconds(5), Duration.ofSeconds(7));
+
+  @AfterEach
+  void stop() throws IOException {
+    List<String> fatals = cluster.fatals();
+    cluster.stop();
+    assertThat(fatals).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"MEMORY", "ROCKSDB"})
+  void aReadWaitsOnlyForTheWritesOfItsOwnCaller(Engines engines) throws Exception {
+    cluster.withEngines(engines).start();
+    String leader = cluster.endpoint(cluster.leader());
+    try (KvClient direct = client().build();
+        KvClient relayed = Firewall.around(client(), null, leader::equals).build();
+        RedisServer redis = RedisServer.start(client(), freeAddress())) {
+      getsOvertakeAnotherThreadsPut(direct);
+      getsOvertakeAnotherThreadsPut(relayed);
+      readsFollowTheirClientsAsynchronousPut(direct, relayed);
+      readsFollowTheirClientsAsynchronousPut(relayed, direct);
+      anHttpGetOvertakesAnotherConnectionsPut();
+      aRedisGetFollowsOnlyItsOwnPipeline(redis.address());
+      aRedisGetFollowsTheSetOfAClosedConnection(redis.address(), direct);
+    }
+  }
+
+  private void getsOvertakeAnotherThreadsPut(KvClient kv) {
+    kv.put(KEY, "old");
+    holdCommits();
+    var put = JvmServers.inBackground(() -> kv.put(KEY, "new"));
+    awaitPendingRequests(1);
+
+    assertThat(kv.get(KEY).valueAsString()).isEqualTo("old");
+    assertThat(kv.getAll(KEY, "absent").get(0).valueAsString()).isEqualTo("old");
+    assertThat(KvMap.of(kv, "m/", Codec.strings(), Codec.strings()).get("k")).isEqualTo("old");
+    assertThat(kv.<String>transact(tx -> tx.get(KEY).valueAsString())).isEqualTo("old");
+    assertThat(put).isNotDone();
+
+    cluster.heal();
+    assertThat(put).succeedsWithin(Eventually.TIMEOUT);
+    assertThat(kv.get(KEY).valueAsString()).isEqualTo("new");
+  }
+
+  private void readsFollowTheirClientsAsynchronousPut(KvClient kv, KvClient other) {
+    kv.put(KEY, "old");
+    holdCommits();
+    var unused = kv.async().put(KEY, "new");
+    awaitPendingRequests(1);
+    List<CompletableFuture<String>> own = startEachKindOfRead(kv);
+    awaitPendingRequests(1 + own.size());
+
+    // The leadership checks of these reads also confirm the earlier ones.
+    assertAllReturn(startEachKindOfRead(other), "old");
+
+    cluster.heal();
+    assertAllReturn(own, "new");
+  }
+
+  private static List<CompletableFuture<String>> startEachKindOfRead(KvClient kv) {
+    return List.of(
+        kv.async().get(KEY).thenApply(GetResult::valueAsString),
+        JvmServers.inBackground(() -> kv.scan(RANGE).toList().get(0).valueAsString()),
+        JvmServers.inBackground(() -> kv.read(view -> view.get(KEY).valueAsString())),
+        JvmServers.inBackground(() -> initialValueOfWatch(kv)));
+  }
+
+  private static String initialValueOfWatch(KvClient kv) {
+    CompletableFuture<String> initial = new CompletableFuture<>();
+    var watch =
+        kv.watch(
+            RANGE,
+            new WatchListener() {
+              @Override
+              public void state(List<Entry> entries) {
+                initial.complete(entries.get(0).valueAsString());
+              }
+
+              @Override
+              public void changed(List<Change> changes) {}
+            });
+    try (watch) {
+      return initial.join();
+    }
+  }
+
+  private static void assertAllReturn(List<CompletableFuture<String>> reads, String value) {
+    reads.forEach(read -> assertThat(read).succeedsWithin(Eventually.TIMEOUT).isEqualTo(value));
+  }
+
+  private void anHttpGetOvertakesAnotherConnectionsPut() throws IOException {
+    InetSocketAddress address = freeAddress();
+    try (Security none = Security.open(SecurityConfig.NONE);
+        DataApi api = new DataApi(client());
+        HttpServer server = HttpServer.open(address, none, List.of())) {
+      server.serve(api);
+      assertThat(http(address, "PUT", "old")).startsWith("HTTP/1.1 20");
+      holdCommits();
+      var put = JvmServers.inBackground(() -> http(address, "PUT", "new"));
+      awaitPendingRequests(1);
+
+      assertThat(http(address, "GET", "")).endsWith("old");
+
+      cluster.heal();
+      assertThat(put.join()).startsWith("HTTP/1.1 20");
+    }
+  }
+
+  private void aRedisGetFollowsOnlyItsOwnPipeline(InetSocketAddress port) throws IOException {
+    assertThat(redis(port, "SET m/k old")).startsWith("+OK");
+    holdCommits();
+    var pipeline = JvmServers.inBackground(() -> redis(port, "SET m/k new\r\nGET m/k"));
+    awaitPendingRequests(2);
+
+    assertThat(redis(port, "GET m/k")).contains("old");
+
+    cluster.heal();
+    assertThat(pipeline.join()).contains("new");
+  }
+
+  private void aRedisGetFollowsTheSetOfAClosedConnection(InetSocketAddress port, KvClient other)
+      throws IOException {
+    assertThat(redis(port, "SET m/k old")).startsWith("+OK");
+    holdCommits();
+    try (Socket impatient = new Socket(port.getAddress(), port.getPort())) {
+      impatient.getOutputStream().write("SET m/k new\r\n".getBytes(UTF_8));
+    }
+    awaitPendingRequests(1);
+    var get = JvmServers.inBackground(() -> redis(port, "GET m/k"));
+    awaitPendingRequests(2);
+
+    assertThat(other.get(KEY).valueAsString()).isEqualTo("old");
+
+    cluster.heal();
+    assertThat(get.join()).contains("new");
+  }
+
+  private void holdCommits() {
+    cluster.followers().forEach(id -> cluster.links().slowLog(id, Duration.ofHours(1)));
+  }
+
+  private void awaitPendingRequests(int count) {
+    int port = cluster.port(cluster.leader());
+    ManagedChannel channel =
+        Grpc.newChannelBuilderForAddress("127.0.0.1", port, InsecureChannelCredentials.create())
+            .build();
+    try {
+      var admin = AdminGrpc.newBlockingStub(channel);
+      Eventually.until(
+          count + " requests wait in the leader",
+          () ->
+              admin.getStatus(GetStatusRequest.getDefaultInstance()).getPendingRequests() >= count);
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  private KvClientBuilder client() {
+    return LabNetwork.toleratingPauses(cluster.builder()).timeout(Eventually.TIMEOUT);
+  }
+
+  private static InetSocketAddress freeAddress() {
+    return new InetSocketAddress("127.0.0.1", FreePorts.next());
+  }
+
+  private static String http(InetSocketAddress port, String method, String body)
+      throws IOException {
+    String headers = "Host: localhost\r\nConnection: close\r\nContent-Length: " + body.length();
+    return exchange(port, method + " /kv/" + KEY + " HTTP/1.1\r\n" + headers + "\r\n\r\n" + body);
+  }
+
+  private static String redis(InetSocketAddress port, String commands) throws IOException {
+    return exchange(port, commands + "\r\nQUIT\r\n");
+  }
+
+  /** Sends a request on a new connection, and reads until the server closes it. */
+  private static String exchange(InetSocketAddress port, String request) throws IOException {
+    try (Socket socket = new Socket(port.getAddress(), port.getPort())) {
+      socket.setSoTimeout((int) Eventually.TIMEOUT.toMillis());
+      socket.getOutputStream().write(request.getBytes(UTF_8));
+      return new String(socket.getInputStream().readAllBytes(), UTF_8);
+    }
+  }
+}
