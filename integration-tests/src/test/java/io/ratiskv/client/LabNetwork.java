@@ -1,6 +1,7 @@
 package io.ratiskv.client;
 
 import io.ratiskv.client.internal.leader.Tuning;
+import io.ratiskv.client.internal.net.Channels;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.ServerMessage;
@@ -11,6 +12,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An unreliable network between clients and servers. Each message is delayed by 0 to 26 ms, one in
@@ -35,6 +37,8 @@ public final class LabNetwork implements AutoCloseable {
     /** Reports a response. Called on any thread; must not block. */
     void answered(String endpoint, ServerMessage answer);
   }
+
+  private final Channels channels;
 
   /** Guarded by its own monitor. */
   private final Random random;
@@ -62,6 +66,12 @@ public final class LabNetwork implements AutoCloseable {
   private final AtomicLong held = new AtomicLong();
 
   public LabNetwork(long seed) {
+    this(seed, null);
+  }
+
+  /** Creates a network whose clients all have these credentials; null for plaintext. */
+  public LabNetwork(long seed, @Nullable Tls tls) {
+    channels = tls == null ? Channels.PLAIN : new Channels(tls.files());
     random = new Random(seed);
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     thread.setRemoveOnCancelPolicy(true);
@@ -69,7 +79,7 @@ public final class LabNetwork implements AutoCloseable {
 
   /** Connects the builder's client through this network, with short timeouts to detect losses. */
   public KvClientBuilder carry(KvClientBuilder builder) {
-    return builder.transport(() -> new LabTransport(this)).tuning(LabTransport.QUICK);
+    return builder.transport(() -> new LabTransport(this, channels)).tuning(LabTransport.QUICK);
   }
 
   /**

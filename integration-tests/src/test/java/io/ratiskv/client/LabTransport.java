@@ -45,9 +45,9 @@ final class LabTransport implements Transport {
   private final LabNetwork network;
   private final Transport grpc;
 
-  LabTransport(LabNetwork network) {
+  LabTransport(LabNetwork network, Channels channels) {
     this.network = network;
-    this.grpc = new Firewall(Channels.PLAIN, network::isBlocked);
+    this.grpc = new Firewall(channels, network::isBlocked);
   }
 
   @Override

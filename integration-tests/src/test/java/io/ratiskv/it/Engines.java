@@ -3,6 +3,7 @@ package io.ratiskv.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvAdmin;
+import io.ratiskv.client.Tls;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.statemachine.StorageConfig;
@@ -12,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the storage engine each time a test starts a server. A server on RocksDB seals every few
@@ -60,7 +62,12 @@ public enum Engines {
 
   /** Waits until the servers of an idle cluster export the same bytes. */
   public static void awaitEqualBackups(List<String> endpoints) {
-    try (KvAdmin admin = KvAdmin.withTimeout(Eventually.TIMEOUT)) {
+    awaitEqualBackups(endpoints, null);
+  }
+
+  /** Like {@link #awaitEqualBackups(List)}, with an operator's credentials; null for plaintext. */
+  public static void awaitEqualBackups(List<String> endpoints, @Nullable Tls tls) {
+    try (KvAdmin admin = KvAdmin.withTimeout(Eventually.TIMEOUT, tls)) {
       Eventually.eventually(
           "all servers export the same bytes",
           () -> {

@@ -20,7 +20,7 @@ final class AbandonedSession {
 
   /** Shortens the session timeout on all servers. */
   static void shortenTtl(ChaosCluster cluster) {
-    try (KvAdmin admin = KvAdmin.withTimeout(Duration.ofSeconds(5))) {
+    try (KvAdmin admin = KvAdmin.withTimeout(Duration.ofSeconds(5), cluster.tls())) {
       Eventually.until(
           "a leader that shortens the TTL",
           () -> cluster.leader().filter(id -> change(admin, cluster.endpoint(id))).isPresent());
@@ -37,6 +37,10 @@ final class AbandonedSession {
 
   /** Opens a session on the leader and abandons it; returns false if it could not be opened. */
   static boolean leave(ChaosCluster cluster) {
+    if (cluster.tls() != null) {
+      // A raw client speaks only plaintext.
+      return false;
+    }
     String leader = cluster.leader().orElse("");
     if (leader.isEmpty() || cluster.status(leader).filter(AbandonedSession::leads).isEmpty()) {
       return false;

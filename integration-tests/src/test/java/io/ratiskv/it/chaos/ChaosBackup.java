@@ -37,7 +37,12 @@ final class ChaosBackup implements AutoCloseable {
     var backup =
         new ContinuousBackup(
             new ContinuousBackup.Options(
-                directory, endpoints, null, Duration.ofDays(1), PERIOD, Eventually.TIMEOUT),
+                directory,
+                endpoints,
+                cluster.tls(),
+                Duration.ofDays(1),
+                PERIOD,
+                Eventually.TIMEOUT),
             LOG::info,
             (file, summary) -> backupIndex.set(summary.index()));
     task =

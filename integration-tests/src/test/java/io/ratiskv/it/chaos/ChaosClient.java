@@ -1,7 +1,7 @@
 package io.ratiskv.it.chaos;
 
-import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.If;
+import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Outcome;
 import io.ratiskv.client.RequestId;
@@ -14,8 +14,11 @@ import io.ratiskv.it.check.Token;
 import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * One client of a chaos run, whose calls are recorded. It resolves most writes with an unknown
@@ -29,18 +32,32 @@ final class ChaosClient implements AutoCloseable {
   private static final Duration RESOLVE_TIMEOUT = Duration.ofSeconds(30);
 
   private final int number;
-  private final AsyncKvClient kv;
+  private final KvClient kv;
+  private final boolean blocks;
+  private final ExecutorService threads = Executors.newCachedThreadPool();
   private final History history;
   private final Coverage coverage;
   private final StatusWatch watch;
   private final AtomicLong tokens = new AtomicLong();
 
-  ChaosClient(int number, AsyncKvClient kv, History history, Coverage coverage, StatusWatch watch) {
+  ChaosClient(
+      int number,
+      KvClient kv,
+      boolean blocks,
+      History history,
+      Coverage coverage,
+      StatusWatch watch) {
     this.number = number;
     this.kv = kv;
+    this.blocks = blocks;
     this.history = history;
     this.coverage = coverage;
     this.watch = watch;
+  }
+
+  private <R> CompletableFuture<R> send(
+      Supplier<R> blocking, Supplier<CompletableFuture<R>> asynchronous) {
+    return blocks ? CompletableFuture.supplyAsync(blocking, threads) : asynchronous.get();
   }
 
   private String token() {
@@ -52,7 +69,7 @@ final class ChaosClient implements AutoCloseable {
     String token = token();
     return write(
         history.append(number, key, token),
-        kv.append(key, token),
+        send(() -> kv.append(key, token), () -> kv.async().append(key, token)),
         result -> Output.appended(result.version(), result.length()),
         applied -> Output.appended(applied.version(), Math.toIntExact(applied.number())),
         random);
@@ -62,7 +79,7 @@ final class ChaosClient implements AutoCloseable {
     String token = token();
     return write(
         history.put(number, key, token),
-        kv.put(key, token),
+        send(() -> kv.put(key, token), () -> kv.async().put(key, token)),
         result -> Output.put(result.version()),
         applied -> Output.put(applied.version()),
         random);
@@ -72,7 +89,7 @@ final class ChaosClient implements AutoCloseable {
     String token = token();
     return write(
         history.putIfAbsent(number, key, token),
-        kv.put(key, token, If.absent()),
+        send(() -> kv.put(key, token, If.absent()), () -> kv.async().put(key, token, If.absent())),
         result -> Output.met(!result.applied(), result.version()),
         applied -> Output.met(false, applied.version()),
         random);
@@ -81,7 +98,7 @@ final class ChaosClient implements AutoCloseable {
   CompletableFuture<Ended> delete(String key, Random random) {
     return write(
         history.delete(number, key),
-        kv.delete(key),
+        send(() -> kv.delete(key), () -> kv.async().delete(key)),
         result -> Output.met(result.applied(), result.version()),
         applied -> Output.met(applied.number() == 1, applied.version()),
         random);
@@ -109,7 +126,7 @@ final class ChaosClient implements AutoCloseable {
   CompletableFuture<Ended> get(String key) {
     Call call = history.get(number, key);
     long callNanos = System.nanoTime();
-    return kv.get(key)
+    return send(() -> kv.get(key), () -> kv.async().get(key))
         .handle(
             (result, failure) -> {
               if (failure != null) {
@@ -152,7 +169,8 @@ final class ChaosClient implements AutoCloseable {
    */
   private CompletableFuture<Void> resolve(
       Call call, RequestId id, Function<Resolution.Applied, Output> output) {
-    return kv.withTimeout(RESOLVE_TIMEOUT)
+    return kv.async()
+        .withTimeout(RESOLVE_TIMEOUT)
         .resolve(id)
         .handle(
             (resolution, failure) -> {
@@ -206,6 +224,7 @@ final class ChaosClient implements AutoCloseable {
   @Override
   public void close() {
     kv.close();
+    threads.shutdown();
   }
 
   /**

@@ -2,10 +2,12 @@ package io.ratiskv.it.chaos;
 
 import io.ratiskv.client.LabNetwork;
 import io.ratiskv.client.ServerStatus;
+import io.ratiskv.client.Tls;
 import io.ratiskv.it.Eventually;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** A running cluster for a chaos run, either in this JVM or as separate processes. */
 interface ChaosCluster extends AutoCloseable {
@@ -17,6 +19,11 @@ interface ChaosCluster extends AutoCloseable {
 
   /** Returns a server's client address as {@code host:port}. It stays the same across restarts. */
   String endpoint(String id);
+
+  /** Returns credentials that may do everything, or null if the cluster uses plaintext. */
+  default @Nullable Tls tls() {
+    return null;
+  }
 
   /** Returns a server's current status, or empty if it doesn't respond. Thread-safe. */
   Optional<ServerStatus> status(String id);

@@ -1,9 +1,9 @@
 package io.ratiskv.it.chaos;
 
-import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.LabNetwork;
+import io.ratiskv.client.Tls;
 import io.ratiskv.it.check.History;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The load of a chaos run: eight clients, each with up to four calls in flight and a timeout of one
  * second. The mix is 56 % append, 8 % put, 3 % put-if-absent, 3 % delete and 30 % get. Six clients
- * know one server and discover the leader through it; two know all servers.
+ * know one server and discover the leader through it; two know all servers. Every second client
+ * makes blocking calls on several threads, so that its gets overtake its writes.
  */
 final class ChaosLoad implements AutoCloseable {
   private static final int CLIENTS = 8;
@@ -62,17 +63,19 @@ final class ChaosLoad implements AutoCloseable {
     List<String> ids = cluster.ids();
     for (int i = 0; i < CLIENTS; i++) {
       List<String> known = i < PINNED ? List.of(ids.get(i % ids.size())) : ids;
-      AsyncKvClient kv =
-          network.carryPatiently(builder(cluster, known)).timeout(TIMEOUT).buildAsync();
-      clients.add(new ChaosClient(i, kv, history, coverage, watch));
+      KvClient kv = network.carryPatiently(builder(cluster, known)).timeout(TIMEOUT).build();
+      clients.add(new ChaosClient(i, kv, /* blocks= */ i % 2 == 1, history, coverage, watch));
     }
   }
 
   /** Returns a builder for a client that knows the given servers. */
   static KvClientBuilder builder(ChaosCluster cluster, List<String> ids) {
-    return KvClient.builder()
-        .endpoints(ids.stream().map(cluster::endpoint).toList())
-        .cluster(cluster.name());
+    KvClientBuilder builder =
+        KvClient.builder()
+            .endpoints(ids.stream().map(cluster::endpoint).toList())
+            .cluster(cluster.name());
+    Tls tls = cluster.tls();
+    return tls == null ? builder : builder.tls(tls);
   }
 
   void start(long seed) {

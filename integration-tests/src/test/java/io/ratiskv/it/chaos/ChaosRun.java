@@ -83,7 +83,7 @@ final class ChaosRun {
   ChaosReport run() throws Exception {
     try (LogWatch log = LogWatch.begin(Failure.file(target, seed, "log"));
         ChaosCluster cluster = target.start();
-        LabNetwork network = new LabNetwork(seed)) {
+        LabNetwork network = new LabNetwork(seed, cluster.tls())) {
       Judgement judgement = new Judgement(cluster, history);
       Schedule schedule = schedule(cluster, network);
       @Nullable Throwable cause = null;
@@ -143,7 +143,8 @@ final class ChaosRun {
       backup.verify(/* allowsGaps= */ target.name().equals(ProcessTargets.disks().name()));
       cluster.awaitWhole();
       awaitExpiry(cluster);
-      Engines.awaitEqualBackups(cluster.ids().stream().map(cluster::endpoint).toList());
+      Engines.awaitEqualBackups(
+          cluster.ids().stream().map(cluster::endpoint).toList(), cluster.tls());
       cluster.report(coverage);
       judgement.judgeHistory();
       required.stream()

@@ -19,7 +19,7 @@ final class DyingDisks implements ProcessSetting {
 
   @Override
   public List<Fault> faults(ProcessCluster cluster) {
-    return List.of(hang(cluster), lose(cluster));
+    return List.of(hang(cluster), lose("disk-lost-any", cluster, cluster::any));
   }
 
   /** The disk hangs until another server has become the leader, however long that takes. */
@@ -41,12 +41,13 @@ final class DyingDisks implements ProcessSetting {
         });
   }
 
-  private static Fault lose(ProcessCluster cluster) {
+  /** A server loses its data, and replaces its former self in a membership change. */
+  static Fault lose(String name, ProcessCluster cluster, ProcessFaults.Choice choice) {
     List<ServerProcess> lost = new ArrayList<>();
     return new ScriptedFault(
-        "disk-lost-any",
+        name,
         random -> {
-          ServerProcess server = cluster.any(random);
+          ServerProcess server = choice.choose(random);
           lost.add(server);
           server.kill();
           KvProcesses.delete(server.data());

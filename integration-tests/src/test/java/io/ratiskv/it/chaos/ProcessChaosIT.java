@@ -35,6 +35,12 @@ class ProcessChaosIT {
     run(ProcessTargets.dyingDisks(), EnumSet.of(Event.LEADER_CHANGE, Event.RESTART));
   }
 
+  @Test
+  void twoReleasesWithTlsStayLinearizableOnSlowDisksAndDuringAMembershipChange() throws Exception {
+    Tool.STRACE.require();
+    run(ProcessTargets.upgrade(), EnumSet.of(Event.READ_AT_NEW_LEADER, Event.RESTART));
+  }
+
   private static void run(ChaosTarget target, EnumSet<Event> required) throws Exception {
     long seed = TestSeed.next();
     LOG.warn("{}: -Dseed={}", target.name(), seed);

@@ -1,6 +1,7 @@
 package io.ratiskv.it.chaos;
 
 import io.ratiskv.client.ServerStatus;
+import io.ratiskv.client.Tls;
 import io.ratiskv.it.Engines;
 import io.ratiskv.it.chaos.Coverage.Event;
 import io.ratiskv.it.process.KvProcesses;
@@ -11,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import org.jspecify.annotations.Nullable;
 
 /** Three servers with mixed engines, each in a separate process with a local data directory. */
 final class ProcessCluster implements ChaosCluster {
@@ -62,6 +64,11 @@ final class ProcessCluster implements ChaosCluster {
   @Override
   public String endpoint(String id) {
     return processes.get(id).endpoint();
+  }
+
+  @Override
+  public @Nullable Tls tls() {
+    return processes.all().get(0).placement().operator();
   }
 
   @Override

@@ -29,6 +29,10 @@ final class ProcessTargets {
     return target("processes-dying-disks", DyingDisks::new);
   }
 
+  static ChaosTarget upgrade() {
+    return target("processes-upgrade", UnfinishedUpgrade::new);
+  }
+
   static ChaosTarget links() {
     return target("processes-network", BadLinks::new);
   }

@@ -11,7 +11,6 @@ import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,12 +58,6 @@ class DisklessIT {
   }
 
   private static Placement diskless(Path data) {
-    return new Placement(
-        "127.0.0.1",
-        data,
-        List.of(),
-        Map.of(),
-        List.of("--insecure-plain-text", "--auto-rejoin"),
-        null);
+    return Placement.plain(data).withArguments(List.of("--auto-rejoin"));
   }
 }

@@ -28,12 +28,13 @@ public final class FailingDisk implements AutoCloseable {
 
   /** Makes every fsync hang until the returned object is closed. */
   public static FailingDisk hanging(ServerProcess server) throws IOException {
-    return start(
-        server,
-        "-e",
-        "trace=fsync,fdatasync",
-        "-e",
-        "inject=fsync,fdatasync:delay_enter=600000000");
+    return slow(server, Duration.ofMinutes(10));
+  }
+
+  /** Delays every fsync until the returned object is closed. */
+  public static FailingDisk slow(ServerProcess server, Duration delay) throws IOException {
+    String inject = "inject=fsync,fdatasync:delay_enter=" + TimeUnit.MICROSECONDS.convert(delay);
+    return start(server, "-e", "trace=fsync,fdatasync", "-e", inject);
   }
 
   /** Makes writes to the file fail as on a full disk. The file need not exist yet. */
