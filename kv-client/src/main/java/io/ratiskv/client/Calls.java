@@ -36,6 +36,7 @@ final class Calls {
       Engine engine,
       Turns turns,
       MapPuts puts,
+      RecentConflicts conflicts,
       Map<Thread, TxRunner> running,
       Semaphore retryViews,
       boolean isStrict,
@@ -50,6 +51,7 @@ final class Calls {
           engine,
           new Turns(),
           new MapPuts(),
+          new RecentConflicts(),
           new ConcurrentHashMap<>(),
           new Semaphore(TxReader.MAX_VIEWS),
           isStrict,
@@ -117,6 +119,10 @@ final class Calls {
 
   Turns turns() {
     return shared.turns();
+  }
+
+  RecentConflicts conflicts() {
+    return shared.conflicts();
   }
 
   MapPuts puts() {

@@ -46,6 +46,11 @@ final class ClientOperatorCalls extends OperatorCalls<KvClient, KvAdmin> {
   }
 
   @Override
+  public KvClient withReadsAfterAllWrites(KvClient client) {
+    return new KvClient(client.async().withReadOrder(ReadOrder.AFTER_ALL_WRITES));
+  }
+
+  @Override
   public void orderReads(KvClient client) {
     client.async().calls().engine().orderReads();
   }

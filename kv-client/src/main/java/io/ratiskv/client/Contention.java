@@ -106,10 +106,8 @@ final class Contention implements AutoCloseable {
     } catch (InterruptedException e) {
       throw deadline.interrupted(e);
     }
-    if (!used.equals(Footprint.NONE)) {
-      // A turn is passed on while its commit is in flight.
-      deadline.followAllWrites();
-    }
+    // A turn is passed on while its commit is in flight, and other clients take no turns.
+    deadline.followAllWrites();
     attemptStartNanos += deadline.nanoTime() - start;
   }
 

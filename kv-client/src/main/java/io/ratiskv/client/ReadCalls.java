@@ -3,6 +3,7 @@ package io.ratiskv.client;
 import io.ratiskv.client.CallListener.Kind;
 import io.ratiskv.client.internal.LimitMessages;
 import io.ratiskv.client.internal.engine.PendingRead;
+import io.ratiskv.client.internal.engine.ReadOrder;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.ScanRequest;
 import java.util.List;
@@ -31,8 +32,7 @@ final class ReadCalls {
     List<ByteString> keys = List.of(ByteString.copyFrom(key));
     calls.plainReads().addKeys(keys);
     PendingRead call = new PendingRead(keys, timeoutNanos, direct);
-    return calls.submit(
-        Kind.GET, call.inOrder(calls.readOrder()), results -> new GetResult(results.get(0)));
+    return calls.submit(Kind.GET, ordered(call), results -> new GetResult(results.get(0)));
   }
 
   /** Starts a stale get, which no listener or tracer sees. */
@@ -96,11 +96,17 @@ final class ReadCalls {
     }
     return calls.submit(
         kind,
-        call.inOrder(calls.readOrder()),
+        ordered(call),
         all -> {
           List<GetResult> results =
               all.stream().map(one -> new GetResult(one, call.droppedValues())).toList();
           return result.apply(new Versioned(results, call.epoch(), call.storeVersion()));
         });
+  }
+
+  private PendingRead ordered(PendingRead call) {
+    // Asynchronous gets must share one order, or they could overtake each other.
+    boolean isContended = direct && calls.conflicts().includeAny(call.keys(), call.createdNanos());
+    return call.inOrder(isContended ? ReadOrder.AFTER_ALL_WRITES : calls.readOrder());
   }
 }

@@ -148,7 +148,7 @@ final class TxDeadline {
     return calls.withTimeout(left);
   }
 
-  /** Makes the later gets of {@link #calls} see the commits of the client's other threads. */
+  /** Makes the later reads of {@link #calls} wait for the writes of all other callers. */
   void followAllWrites() {
     calls = calls.withReadOrder(ReadOrder.AFTER_ALL_WRITES);
   }

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.LimitMessages;
+import io.ratiskv.client.internal.engine.ReadOrder;
 import io.ratiskv.client.internal.stream.ScanCall;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
@@ -362,7 +363,11 @@ final class TxReader {
   /** Returns null if the server was lost after the first reply, so that the scan must restart. */
   private @Nullable Scanned tryScan(ScanRequest request, Predicate<ByteString> isHidden) {
     Calls calls = deadline.calls();
-    ScanCall call = calls.engine().scan(request, calls.timeoutNanos());
+    boolean mayOvertake = calls.readOrder() != ReadOrder.AFTER_ALL_WRITES;
+    ScanCall call =
+        calls
+            .engine()
+            .scan(request.toBuilder().setMayOvertake(mayOvertake).build(), calls.timeoutNanos());
     // A scan's own timeout starts again with each reply.
     Future<?> timer = calls.engine().runAt(System.nanoTime() + calls.timeoutNanos(), call::close);
     ScanReply first = null;

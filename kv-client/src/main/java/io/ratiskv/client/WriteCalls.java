@@ -12,6 +12,7 @@ import io.ratiskv.client.internal.engine.PendingWrite;
 import io.ratiskv.client.internal.engine.WriteOutcome;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.SelectorCost;
+import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
 import java.util.List;
@@ -29,7 +30,8 @@ final class WriteCalls {
    *
    * @param sent null unless the running {@link KvClient#transact} needs to know the outcome
    */
-  private record Write(PendingWrite call, PlainWrites.@Nullable Sent sent) {}
+  private record Write(
+      PendingWrite call, List<Condition> conditions, PlainWrites.@Nullable Sent sent) {}
 
   /** Builds the result of a write from the reply to its batch. */
   @FunctionalInterface
@@ -235,10 +237,12 @@ final class WriteCalls {
       // This thread waits for the response, and may be the callback executor's only one.
       call = new PendingWrite(operation(rest), timeoutNanos, /* direct= */ true);
     }
-    return new Write(call, sent);
+    return new Write(call, operation.getTransaction().getWhenList(), sent);
   }
 
-  private <R> KvFuture<R> submit(Kind kind, Write write, Function<BatchResponse, R> result) {
+  private <R> KvFuture<R> submit(Kind kind, Write write, Function<BatchResponse, R> decoder) {
+    Function<BatchResponse, R> result =
+        direct && !write.conditions.isEmpty() ? recordingConflict(write, decoder) : decoder;
     PendingWrite call = write.call;
     PlainWrites.Sent sent = write.sent;
     if (sent == null) {
@@ -257,6 +261,19 @@ final class WriteCalls {
       sent.await(future);
     }
     return future;
+  }
+
+  private <R> Function<BatchResponse, R> recordingConflict(
+      Write write, Function<BatchResponse, R> decoder) {
+    Thread caller = Thread.currentThread();
+    return response -> {
+      int position = write.call.position();
+      int failed = response.transaction(position).getFailed();
+      if (!response.isApplied(position) && failed < write.conditions.size()) {
+        calls.conflicts().add(caller, write.conditions.get(failed), System.nanoTime());
+      }
+      return decoder.apply(response);
+    };
   }
 
   KvFuture<Resolution> resolve(RequestId id) {

@@ -46,6 +46,9 @@ public abstract class OperatorCalls<C, A> {
    */
   public abstract C withIndependentReads(C client);
 
+  /** Returns a view whose gets wait for the pending writes of all clients. */
+  public abstract C withReadsAfterAllWrites(C client);
+
   /** Makes all later gets of a client see its writes so far. */
   public abstract void orderReads(C client);
 

@@ -8,7 +8,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.client.internal.engine.ReadOrder;
 import io.ratiskv.protocol.v1.Batch;
+import io.ratiskv.protocol.v1.BatchResult;
 import io.ratiskv.protocol.v1.Read;
+import io.ratiskv.protocol.v1.TransactionResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -116,6 +118,33 @@ class ReadOrderTest {
         .isInstanceOf(OverloadedException.class);
   }
 
+  @Test
+  void onlyTheThreadThatHasLostACompareAndSetWaitsForOtherWriters() {
+    Batch lost =
+        inAnotherThread(
+            () -> {
+              kv.put("k", "v", If.version(3));
+              kv.get("k");
+              kv.get("other");
+            });
+    var failed = TransactionResult.newBuilder().setFailedVersion(4);
+    stream.reply(
+        applied(
+            lost,
+            BatchResult.newBuilder().setVersion(10).addNumbers(0).addTransactions(failed).build()));
+
+    assertThat(answerRead().getMayOvertake()).isFalse();
+    assertThat(answerRead().getMayOvertake()).as("another key").isTrue();
+    CompletableFuture.runAsync(() -> kv.get("k"));
+    assertThat(answerRead().getMayOvertake()).as("another thread").isTrue();
+  }
+
+  private Read answerRead() {
+    Read read = stream.takeRead();
+    stream.reply(found(read, 0, List.of("v")));
+    return read;
+  }
+
   private void assertFollowedByEveryGet(Batch batch) {
     for (ReadOrder order : ReadOrder.values()) {
       assertThat(lastFollowedBy(kv.async().withReadOrder(order))).isEqualTo(batch.getSequence());
@@ -125,10 +154,10 @@ class ReadOrderTest {
   /** Makes a get, and returns the last batch that it follows. */
   private long lastFollowedBy(AsyncKvClient client) {
     CompletableFuture<GetResult> get = client.get("k");
-    Read read = stream.takeRead();
-    stream.reply(found(read, 0, List.of("v")));
+    Read read = answerRead();
     assertThat(result(get).valueAsString()).isEqualTo("v");
-    assertThat(read.getMayOvertake()).isTrue();
+    assertThat(read.getMayOvertake())
+        .isEqualTo(client.calls().readOrder() != ReadOrder.AFTER_ALL_WRITES);
     return read.getAfterSequence();
   }
 

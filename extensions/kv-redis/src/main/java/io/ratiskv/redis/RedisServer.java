@@ -17,6 +17,7 @@ import io.netty.util.concurrent.FastThreadLocalThread;
 import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
+import io.ratiskv.internal.OperatorCalls;
 import io.ratiskv.redis.lua.Lua;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -94,7 +95,9 @@ public final class RedisServer implements AutoCloseable {
     this.onClose = onClose;
     long maxReplyBytes = Math.max(CommandReader.MAX_BYTES, 3 * maxHeldBytes);
     client.maxBufferedReadBytes(maxReplyBytes);
-    KvClient shared = client.callbackExecutor(loop).build();
+    // WATCH and rounds would conflict with any pending write that their reads overtake.
+    OperatorCalls<KvClient, ?> internals = OperatorCalls.get();
+    KvClient shared = internals.withReadsAfterAllWrites(client.callbackExecutor(loop).build());
     kv = shared.async();
     listings = new Listings(kv, loop, maxHeldBytes / 4, 2 * maxHeldBytes);
     executor = new Executor(shared, loop, new ReplyBudget(maxHeldBytes, maxReplyBytes));

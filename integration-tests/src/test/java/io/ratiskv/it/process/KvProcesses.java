@@ -128,7 +128,12 @@ public final class KvProcesses implements AutoCloseable {
   /** Runs a custom {@code kv} command as the process of a server that is down. */
   void run(ServerProcess server, List<String> arguments, Integer... expectedCodes)
       throws IOException {
-    server.start(KvProgram.command(classPath, featureLevel, arguments), Set.of(expectedCodes));
+    Release release = server.placement().release();
+    List<String> command =
+        release == null
+            ? KvProgram.command(classPath, featureLevel, arguments)
+            : KvProgram.command(release.classPath(), release.featureLevel, arguments);
+    server.start(command, Set.of(expectedCodes));
   }
 
   /** Returns the arguments that start a server on the given data directory. */

@@ -70,6 +70,11 @@ record ClientRead(
   }
 
   @Override
+  public boolean followsAllClients() {
+    return !read.getMayOvertake();
+  }
+
+  @Override
   public boolean follows(Request.Write write) {
     if (!read.getMayOvertake()) {
       return true;

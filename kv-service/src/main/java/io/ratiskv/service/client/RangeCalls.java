@@ -225,7 +225,12 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
       return range.getSerializedSize();
     }
 
-    /** All clients that send no header share one origin, because they cannot be told apart. */
+    /** True for a client that cannot be recognized, and for a transaction that may be a retry. */
+    @Override
+    public final boolean followsAllClients() {
+      return origin.isEmpty() || (range.hasConditions() && !range.getMayOvertake());
+    }
+
     @Override
     public final String origin() {
       return origin;

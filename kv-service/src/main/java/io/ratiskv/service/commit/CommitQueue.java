@@ -137,15 +137,16 @@ final class CommitQueue {
   }
 
   /**
-   * Takes back a batch that apply has postponed, unless the queue is closed. The end of its entry
-   * wakes the committer's thread.
+   * Takes back a batch that apply has postponed. The end of its entry wakes the committer's thread.
+   *
+   * @return the reads to serve now, or null if the queue is closed and does not take the batch
    */
-  synchronized boolean postpone(long ticket, Request.Write batch) {
+  synchronized @Nullable List<Request.ReadOnly> postpone(long ticket, Request.Write batch) {
     if (closed) {
-      return false;
+      return null;
     }
     writes.postpone(ticket, batch);
-    return true;
+    return reads.writePostponed(batch);
   }
 
   /** Limits the writes to a positive rate. */

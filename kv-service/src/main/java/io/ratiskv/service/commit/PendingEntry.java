@@ -124,13 +124,15 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
     }
     Request.Write write = writes.get(completed);
     boolean isPostponed = reply instanceof Reply.Refused why && why.code() == Code.OVERLOADED;
-    if (isPostponed && queue.postpone(tickets.get(completed), write)) {
+    List<Request.ReadOnly> ready =
+        isPostponed ? queue.postpone(tickets.get(completed), write) : null;
+    if (ready != null) {
       advance();
     } else {
-      List<Request.ReadOnly> followers = end(write, /* isApplied= */ true);
+      ready = end(write, /* isApplied= */ true);
       write.replied(reply);
-      complete(followers, read -> read.serve(state));
     }
+    complete(ready, read -> read.serve(state));
   }
 
   /** Rejects the requests that have no response yet. */

@@ -1,10 +1,13 @@
 package io.ratiskv.service.commit;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +20,10 @@ import org.jspecify.annotations.Nullable;
  * The second half keeps a client's order. No read sees a write that its client sent after it,
  * because that write's entry confirms the read before its first command is applied.
  *
+ * <p>A read can also follow a write of another stream: a scan that of its own client, and the retry
+ * of a transaction that of any client. It then waits only for the write's first entry, and not for
+ * a write that is held back, so that no client's backlog delays another client.
+ *
  * <p>Each read is returned exactly once, to be served or rejected. Not thread-safe: guarded by the
  * lock of {@link CommitQueue}.
  */
@@ -25,19 +32,24 @@ final class PendingReads {
     private final long number;
     private final Request.ReadOnly request;
 
-    /** The write for which the read still waits. */
-    private @Nullable Write after;
+    /** The writes for which the read still waits: one on its stream, and one on another. */
+    private @Nullable Write own;
 
-    Read(long number, Request.ReadOnly request, @Nullable Write after) {
+    private @Nullable Write other;
+
+    Read(long number, Request.ReadOnly request) {
       this.number = number;
       this.request = request;
-      this.after = after;
+    }
+
+    boolean awaitsWrite() {
+      return own != null || other != null;
     }
   }
 
   private static final class Write {
     private final Request.Write request;
-    private final List<Read> followers = new ArrayList<>();
+    private final Set<Read> followers = new LinkedHashSet<>();
     private boolean isSubmitted;
 
     Write(Request.Write request) {
@@ -50,32 +62,37 @@ final class PendingReads {
   /** The writes without a response by {@link Request#client}, oldest first. */
   private final Map<Object, List<Write>> writes = new HashMap<>();
 
-  /** Of those writes, the one that was {@linkplain #writeQueued queued} last for each origin. */
+  /**
+   * Of those writes, the ones that were {@linkplain #writeQueued queued} last: by origin, and of
+   * all.
+   */
   private final Map<String, Write> lastByOrigin = new HashMap<>();
 
+  private @Nullable Write lastOfAll;
   private long lastNumber;
 
   /**
    * Adds a read.
    *
-   * @return the write that it follows if that is in no entry yet, otherwise null. That write's
-   *     entry will confirm the read, so a leadership check would gain nothing
+   * @return a write that it follows if that is in no entry yet, otherwise null. That write's entry
+   *     will confirm the read, so a leadership check would gain nothing
    */
   Request.@Nullable Write add(Request.ReadOnly request) {
-    Write after = predecessor(request);
-    Read read = new Read(++lastNumber, request, after);
+    Read read = new Read(++lastNumber, request);
     unconfirmed.put(read.number, read);
-    if (after == null) {
-      return null;
+    read.own = predecessor(request);
+    read.other = request.followsAllClients() ? lastOfAll : lastByOrigin.get(request.origin());
+    Request.Write unsubmitted = null;
+    for (Write write : Arrays.asList(read.other, read.own)) {
+      if (write != null) {
+        write.followers.add(read);
+        unsubmitted = write.isSubmitted ? unsubmitted : write.request;
+      }
     }
-    after.followers.add(read);
-    return after.isSubmitted ? null : after.request;
+    return unsubmitted;
   }
 
   private @Nullable Write predecessor(Request.ReadOnly read) {
-    if (read.origin() != null) {
-      return lastByOrigin.get(read.origin());
-    }
     List<Write> own = writes.getOrDefault(read.client(), List.of());
     for (int i = own.size() - 1; i >= 0; i--) {
       if (read.follows(own.get(i).request)) {
@@ -106,7 +123,7 @@ final class PendingReads {
     List<Request.ReadOnly> ready = new ArrayList<>();
     Map<Long, Read> confirmed = unconfirmed.headMap(upTo, true);
     for (Read read : confirmed.values()) {
-      if (read.after == null) {
+      if (!read.awaitsWrite()) {
         ready.add(read.request);
       }
     }
@@ -116,16 +133,19 @@ final class PendingReads {
 
   /** Removes the unconfirmed reads above one number and up to another, which must be rejected. */
   List<Request.ReadOnly> removeUnconfirmed(long above, long upTo) {
-    List<Request.ReadOnly> rejected = new ArrayList<>();
-    Map<Long, Read> removed = unconfirmed.subMap(above, false, upTo, true);
-    for (Read read : removed.values()) {
-      rejected.add(read.request);
-      if (read.after != null) {
-        read.after.followers.remove(read);
+    return remove(List.copyOf(unconfirmed.subMap(above, false, upTo, true).values()));
+  }
+
+  private List<Request.ReadOnly> remove(List<Read> reads) {
+    for (Read read : reads) {
+      unconfirmed.remove(read.number);
+      for (Write write : Arrays.asList(read.other, read.own)) {
+        if (write != null) {
+          write.followers.remove(read);
+        }
       }
     }
-    removed.clear();
-    return rejected;
+    return reads.stream().map(read -> read.request).toList();
   }
 
   /** Lets the later reads of a write's client follow it, until {@link #writeEnded}. */
@@ -133,19 +153,27 @@ final class PendingReads {
     writes.computeIfAbsent(request.client(), client -> new ArrayList<>()).add(new Write(request));
   }
 
-  /**
-   * Lets the scans and watches of a write's origin follow it too, now that nothing holds it back.
-   * Several clients can share an origin, and must not wait for each other's backlog.
-   */
+  /** Lets the reads of other streams follow a write too, now that nothing holds it back. */
   void writeQueued(Request.Write request) {
-    String origin = request.origin();
-    if (origin != null && request.lingerNanos() == 0) {
-      lastByOrigin.put(origin, find(request));
+    if (request.lingerNanos() == 0) {
+      Write write = find(request);
+      lastOfAll = write;
+      String origin = request.origin();
+      if (origin != null) {
+        lastByOrigin.put(origin, write);
+      }
     }
   }
 
   void writeSubmitted(Request.Write request) {
     find(request).isSubmitted = true;
+  }
+
+  /** Records that apply has postponed a write, and returns the reads that must be served now. */
+  List<Request.ReadOnly> writePostponed(Request.Write request) {
+    Write write = find(request);
+    unqueue(write);
+    return release(write, /* isApplied= */ false);
   }
 
   /**
@@ -156,16 +184,27 @@ final class PendingReads {
     Write write = find(request);
     writes.computeIfPresent(
         request.client(), (client, own) -> own.remove(write) && own.isEmpty() ? null : own);
-    lastByOrigin.remove(request.origin(), write);
-    List<Request.ReadOnly> ended = new ArrayList<>();
+    unqueue(write);
+    return isApplied ? release(write, isApplied) : remove(List.copyOf(write.followers));
+  }
+
+  private void unqueue(Write write) {
+    lastByOrigin.remove(write.request.origin(), write);
+    lastOfAll = write.equals(lastOfAll) ? null : lastOfAll;
+  }
+
+  /** Ends the wait for a write; for the reads of its own stream only if it was applied. */
+  private List<Request.ReadOnly> release(Write write, boolean isApplied) {
+    List<Request.ReadOnly> ready = new ArrayList<>();
     for (Read read : write.followers) {
-      read.after = null;
-      if (!isApplied || !unconfirmed.containsKey(read.number)) {
-        unconfirmed.remove(read.number);
-        ended.add(read.request);
+      read.other = write.equals(read.other) ? null : read.other;
+      read.own = isApplied && write.equals(read.own) ? null : read.own;
+      if (!read.awaitsWrite() && !unconfirmed.containsKey(read.number)) {
+        ready.add(read.request);
       }
     }
-    return ended;
+    write.followers.removeIf(read -> !write.equals(read.own));
+    return ready;
   }
 
   @SuppressWarnings("ReferenceEquality") // A resent batch is another request.

@@ -60,6 +60,11 @@ public interface Request {
   interface ReadOnly extends Request {
     void serve(KvState state);
 
+    /** Returns whether this read also waits for the queued writes of all other clients. */
+    default boolean followsAllClients() {
+      return false;
+    }
+
     /** Returns whether this read must see an earlier write on its stream. Takes no lock. */
     default boolean follows(Write write) {
       return true;

@@ -91,7 +91,7 @@ class CommitterReadsTest {
   void aReadWaitsUntilTheCommitIndexIsAppliedButNeedsNoEntry() throws Exception {
     offer(new FakeClient().open(1));
     FakeRaft.Submitted committed = raft.next();
-    offer(client.read(1, "k"));
+    offer(client.read(get(1).setMayOvertake(true).build()));
     raft.nextLeadershipCheck().accept(raft.index() + 1);
     assertThat(reads()).isEmpty();
 
@@ -107,10 +107,23 @@ class CommitterReadsTest {
     raft.next();
     offer(new FakeClient().open(2));
 
-    offer(client.read(1, "k"));
+    offer(client.read(get(1).setMayOvertake(true).build()));
     raft.nextLeadershipCheck().accept(0);
 
     assertThat(reads()).containsExactly(1L);
+  }
+
+  /** Otherwise a compare-and-set loop would keep reading a value that is about to be replaced. */
+  @Test
+  void aReadThatMayNotOvertakeSeesThePendingWriteOfAnotherClient() throws Exception {
+    offer(new FakeClient().put(openSession(), 1, "k", "v"));
+    FakeRaft.Submitted written = raft.next();
+    offer(client.read(1, "k"));
+    raft.nextLeadershipCheck().accept(raft.index());
+
+    raft.apply(written);
+
+    assertThat(values()).containsExactly("v");
   }
 
   /** A hand-written client may name its session, but not its last batch. */

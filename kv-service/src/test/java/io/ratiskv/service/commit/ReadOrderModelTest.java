@@ -251,14 +251,23 @@ class ReadOrderModelTest {
               .filter(call -> call instanceof Put put && follows(put))
               .toList();
 
+      /** The first client is of an older release. */
+      @Override
+      public boolean followsAllClients() {
+        return client == 0;
+      }
+
       @Override
       public boolean follows(Request.Write write) {
-        return named != null && ((Put) write).position <= named.position;
+        return followsAllClients() || (named != null && ((Put) write).position <= named.position);
       }
 
       @Override
       boolean needsOnlyACheck() {
-        return !hasEnded && lingerNanos() == 0 && awaited.stream().allMatch(put -> put.hasEnded);
+        return !hasEnded
+            && !followsAllClients()
+            && lingerNanos() == 0
+            && awaited.stream().allMatch(put -> put.hasEnded);
       }
 
       @Override

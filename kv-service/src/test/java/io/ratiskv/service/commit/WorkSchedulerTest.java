@@ -111,6 +111,20 @@ class WorkSchedulerTest {
     assertThat(committer.load()).isEqualTo(new Committer.Load(0, 0, 0, 0));
   }
 
+  @Test
+  void onlyTheReadsOfItsOwnStreamWaitForAPostponedBatch() throws Exception {
+    List.of("a1", "b1").forEach(name -> write(name, 1));
+    committer.offer(new Reading("b2", ended));
+    committer.offer(new Scanning("b3", ended));
+    assertThat(next()).containsExactly("a1", "b1");
+
+    inFlight.message().listener().started(raft.state());
+    postponeAllButTheFirst();
+    raft.apply(inFlight);
+
+    assertThat(ended).containsExactly("z0", "a1", "b3", "b1", "b2");
+  }
+
   /** Replies to the entry in flight as apply does if its first batch spends the work budget. */
   private void postponeAllButTheFirst() throws InterruptedException {
     for (int i = 0; i < inFlight.entry().getCommandsCount(); i++) {
@@ -182,6 +196,11 @@ class WorkSchedulerTest {
   }
 
   private record Scanning(String name, List<String> ended) implements Named, Request.ReadOnly {
+    @Override
+    public Object client() {
+      return name;
+    }
+
     @Override
     public String origin() {
       return name.substring(0, 1);

@@ -109,7 +109,7 @@ public final class PendingRead extends PendingCall<List<ReadResult>> {
     droppedValues = why;
   }
 
-  List<ByteString> keys() {
+  public List<ByteString> keys() {
     return keys;
   }
 

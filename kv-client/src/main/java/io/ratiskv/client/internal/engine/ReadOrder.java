@@ -1,12 +1,12 @@
 package io.ratiskv.client.internal.engine;
 
 /**
- * Which of its client's unacknowledged writes a linearizable read must see. Each order includes the
- * writes of the preceding one, and none includes a renewal. Reads of different orders share no
- * request and no queue, so they do not wait for each other.
+ * Which unacknowledged writes a linearizable read must see. Each order includes the writes of the
+ * preceding one. Reads of different orders share no request and no queue, so they do not wait for
+ * each other.
  */
 public enum ReadOrder {
-  /** The writes whose callers have stopped waiting, as after a timeout or an interrupt. */
+  /** The client's writes whose callers have stopped waiting, as after a timeout or an interrupt. */
   AFTER_ABANDONED_WRITES,
 
   /**
@@ -15,6 +15,9 @@ public enum ReadOrder {
    */
   AFTER_CONTINUED_WRITES,
 
-  /** Also the blocking writes of other threads. */
+  /**
+   * Also those of other threads, and of other clients if they have reached the leader. It suits a
+   * read on which a contended write will depend.
+   */
   AFTER_ALL_WRITES
 }

@@ -166,7 +166,7 @@ final class Reads {
             .setId(request.id)
             .setSession(request.session)
             .setAfterSequence(afterSequence)
-            .setMayOvertake(writes != null);
+            .setMayOvertake(writes != null && reads.get(0).order() != ReadOrder.AFTER_ALL_WRITES);
     reads.forEach(call -> read.addAllKeys(call.keys()));
     if (reads.stream().anyMatch(PendingRead::knowsVersions)) {
       reads.forEach(call -> read.addAllKnownVersions(call.knownVersions()));
