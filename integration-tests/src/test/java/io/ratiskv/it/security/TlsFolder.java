@@ -1,6 +1,7 @@
 package io.ratiskv.it.security;
 
 import io.ratiskv.cli.x509.Authority;
+import io.ratiskv.cli.x509.Certified;
 import io.ratiskv.client.Tls;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.SecurityConfig;
@@ -8,7 +9,11 @@ import io.ratiskv.service.security.TlsFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -92,6 +97,24 @@ final class TlsFolder {
         .certify(name, "ratiskv://" + role + "/" + name, HOSTS, Duration.ofMinutes(-1))
         .write(path(name + ".crt"), path(name + ".key"));
     return tls(name);
+  }
+
+  /** Replaces a certificate with a self-signed one whose key is on the curve P-521. */
+  void selfSignWithP521(String name) throws Exception {
+    Path file = path(name + ".p12");
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
+    command.addAll(List.of("-genkeypair", "-keyalg", "EC", "-groupname", "secp521r1"));
+    command.addAll(List.of("-alias", name, "-dname", "CN=" + name));
+    command.addAll(List.of("-keystore", file.toString(), "-storepass", "secret"));
+    if (new ProcessBuilder(command).start().waitFor() != 0) {
+      throw new IOException("failed: " + command);
+    }
+    char[] password = "secret".toCharArray();
+    KeyStore store = KeyStore.getInstance(file.toFile(), password);
+    new Certified(
+            (X509Certificate) store.getCertificate(name), (PrivateKey) store.getKey(name, password))
+        .write(path(name + ".crt"), path(name + ".key"));
   }
 
   /** Returns TLS settings that use the certificate and key with the given name. */

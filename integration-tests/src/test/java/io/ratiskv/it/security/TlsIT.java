@@ -85,6 +85,17 @@ class TlsIT {
   }
 
   @Test
+  void aClientKeepsItsCertificateIfTheRenewalHasAnUnusableKey() throws Exception {
+    ServerProcess leader = servers.leader();
+    try (KvAdmin ops =
+        KvAdmin.withTimeout(Eventually.TIMEOUT, files.client(files.clients, "admin", "rekeyed"))) {
+      assertThat(answers(ops, leader)).isTrue();
+      files.selfSignWithP521("rekeyed");
+      assertThat(answers(ops, leader)).isTrue();
+    }
+  }
+
+  @Test
   void anAdminCommandReportsATlsFailureWithoutWaitingForItsTimeout() throws IOException {
     List<String> endpoints = List.of(servers.leader().endpoint());
     Duration forEver = Duration.ofDays(1);

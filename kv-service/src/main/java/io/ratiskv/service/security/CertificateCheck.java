@@ -2,6 +2,7 @@ package io.ratiskv.service.security;
 
 import io.ratiskv.protocol.Certificates;
 import io.ratiskv.protocol.Certificates.Side;
+import io.ratiskv.protocol.KeyCheck;
 import io.ratiskv.protocol.Pem;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,6 +39,8 @@ record CertificateCheck(List<Path> caFiles, List<String> hosts, boolean isClient
   private static final Integer DNS_NAME = 2;
   private static final Integer IP_ADDRESS = 7;
 
+  private static final KeyCheck KEYS = new KeyCheck(true);
+
   /** A reason for which handshakes fail. */
   enum Problem {
     DATES,
@@ -46,6 +49,7 @@ record CertificateCheck(List<Path> caFiles, List<String> hosts, boolean isClient
     SERVER_USAGE,
     CLIENT_USAGE,
     ROLE,
+    KEY,
     HOST
   }
 
@@ -57,8 +61,9 @@ record CertificateCheck(List<Path> caFiles, List<String> hosts, boolean isClient
    */
   record Result(Instant validUntil, Map<Problem, String> problems) {}
 
-  /** Checks a chain, which starts with this server's certificate. Reads the CA files. */
-  Result check(List<X509Certificate> chain) throws IOException {
+  /** Checks this server's key and its certificate chain. Reads the CA files. */
+  Result check(Pem.Identity identity) throws IOException {
+    List<X509Certificate> chain = identity.chain();
     List<X509Certificate> trusted = new ArrayList<>();
     for (Path file : caFiles) {
       trusted.addAll(Pem.certificates(file));
@@ -88,6 +93,7 @@ record CertificateCheck(List<Path> caFiles, List<String> hosts, boolean isClient
         problems.put(Problem.ROLE, "lacks the URI ratiskv:peer/NAME");
       }
     }
+    KEYS.problem(identity).ifPresent(why -> problems.put(Problem.KEY, why));
     for (String host : hosts) {
       if (!covers(own, host)) {
         problems.put(Problem.HOST, "does not list the host " + host);

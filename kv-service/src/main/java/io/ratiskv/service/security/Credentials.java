@@ -98,7 +98,11 @@ public final class Credentials implements PortTls {
    * @param isSound whether it had no other problems when it was loaded
    */
   private record Loaded(
-      List<X509Certificate> chain, Instant validUntil, Set<Problem> tolerated, boolean isSound) {}
+      Pem.Identity identity, Instant validUntil, Set<Problem> tolerated, boolean isSound) {
+    X509Certificate certificate() {
+      return identity.chain().get(0);
+    }
+  }
 
   /**
    * Loads the certificates and the key.
@@ -136,7 +140,7 @@ public final class Credentials implements PortTls {
     authorities.forEach(file -> current.addAll(file.content()));
     if (trustsItself) {
       // After a rejected renewal, the file no longer has the certificate that the servers present.
-      current.add(own.content().chain().get(0));
+      current.add(own.content().certificate());
     }
     if (trust != null && !current.equals(trusted)) {
       try {
@@ -196,7 +200,7 @@ public final class Credentials implements PortTls {
   /** Loads the files for all future handshakes, and returns this endpoint's certificate. */
   private Loaded read(TlsFiles files, @Nullable Loaded previous) throws IOException {
     Pem.Identity identity = identity(files);
-    Loaded loaded = validate(files.certificate(), identity.chain(), previous);
+    Loaded loaded = validate(files.certificate(), identity, previous);
     keys.updateIdentityCredentials(
         identity.chain().toArray(X509Certificate[]::new), identity.key());
     X509Certificate certificate = identity.chain().get(0);
@@ -208,15 +212,15 @@ public final class Credentials implements PortTls {
     return loaded;
   }
 
-  /** Throws if a chain must not replace the previous one. */
-  private Loaded validate(Path file, List<X509Certificate> chain, @Nullable Loaded previous)
+  /** Throws if an identity must not replace the previous one. */
+  private Loaded validate(Path file, Pem.Identity identity, @Nullable Loaded previous)
       throws IOException {
-    CertificateCheck.Result result = check.check(chain);
+    CertificateCheck.Result result = check.check(identity);
     Set<Problem> tolerated = new HashSet<>(result.problems().keySet());
     if (previous != null) {
       tolerated.retainAll(previous.tolerated());
       // A certificate that was loaded too early has become valid since.
-      tolerated.retainAll(check.check(previous.chain()).problems().keySet());
+      tolerated.retainAll(check.check(previous.identity()).problems().keySet());
     }
     boolean isSound = tolerated.size() == result.problems().size();
     if (!result.problems().isEmpty()) {
@@ -227,19 +231,19 @@ public final class Credentials implements PortTls {
       }
       LOG.warn("{}: other servers or clients may reject it", problems);
     }
-    return new Loaded(chain, result.validUntil(), tolerated, isSound);
+    return new Loaded(identity, result.validUntil(), tolerated, isSound);
   }
 
   /** Returns whether the certificate in use is better than one with these problems. */
   private boolean isBetter(Loaded previous, Set<Problem> problems) throws IOException {
-    Set<Problem> present = check.check(previous.chain()).problems().keySet();
+    Set<Problem> present = check.check(previous.identity()).problems().keySet();
     if (present.containsAll(problems)) {
       return false;
     }
     if (problems.contains(Problem.DATES)) {
       return !present.contains(Problem.DATES);
     }
-    Instant end = previous.chain().get(0).getNotAfter().toInstant();
+    Instant end = previous.certificate().getNotAfter().toInstant();
     return end.isAfter(Instant.now().plusSeconds(EXPIRY_MARGIN_SECONDS))
         && !present.contains(Problem.ISSUER_DATES)
         && (!present.contains(Problem.UNTRUSTED)

@@ -1,9 +1,12 @@
 package io.ratiskv.service.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.Certificates;
+import io.ratiskv.protocol.KeyCheck;
+import io.ratiskv.protocol.Pem;
 import io.ratiskv.testing.Slow;
 import java.io.File;
 import java.io.IOException;
@@ -16,6 +19,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSsl;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,7 +34,10 @@ class CredentialsTest {
   private static final String CA = "basicConstraints=critical,CA:TRUE";
   private static final String NAMES = "subjectAltName=IP:::1,DNS:*.example.com,URI:ratiskv:peer/n1";
 
+  private static final String CURVE = "ec -pkeyopt ec_paramgen_curve:";
+
   @TempDir Path folder;
+  private String keyType = CURVE + "P-256";
 
   @BeforeEach
   void issueFirst() throws Exception {
@@ -65,6 +72,48 @@ class CredentialsTest {
     credentials.reload();
     assertThat(shown(credentials)).isNotEqualTo(first);
     assertThat(credentials.hasReloadFailed()).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        CURVE + "P-521",
+        CURVE + "P-224",
+        CURVE + "secp256k1",
+        "rsa:512",
+        "rsa-pss",
+        "ed25519"
+      })
+  void aRenewalWithAKeyThatTheProviderCannotUseIsRejected(String type) throws Exception {
+    assumeThat(OpenSsl.isAvailable()).as("the native provider").isTrue();
+    Credentials credentials = load();
+    X509Certificate first = shown(credentials);
+    keyType = type;
+    issue("n1", "ca", 90, NAMES);
+    credentials.reload();
+    assertThat(credentials.hasReloadFailed()).isTrue();
+    assertThat(shown(credentials)).isEqualTo(first);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {CURVE + "P-256", CURVE + "P-384", "rsa:2048", "rsa:4096"})
+  void bothProvidersCanUseTheAdvisedKeys(String type) throws Exception {
+    keyType = type;
+    issue("n1", "ca", 90, NAMES);
+    assertThat(new KeyCheck(true).problem(identity())).isEmpty();
+    assertThat(new KeyCheck(false).problem(identity())).isEmpty();
+  }
+
+  @Test
+  void aServerStartsWithAKeyThatOnlyClientsWithTheJdksProviderAccept() throws Exception {
+    keyType = CURVE + "P-521";
+    issue("n1", "ca", 90, NAMES);
+    assertThat(new KeyCheck(false).problem(identity())).isEmpty();
+    assertThat(shown(load())).isEqualTo(identity().chain().get(0));
+  }
+
+  private Pem.Identity identity() throws IOException {
+    return Pem.identity(folder.resolve("n1.crt"), folder.resolve("n1.key"));
   }
 
   @Test
@@ -219,8 +268,8 @@ class CredentialsTest {
   private void issue(String name, String issuer, int days, String extensions) throws Exception {
     Files.writeString(folder.resolve("extensions"), extensions.replace(' ', '\n'));
     openssl(
-        "req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -out request -keyout %s.key -subj /CN=%s"
-            .formatted(name, name));
+        "req -newkey %s -nodes -out request -keyout %s.key -subj /CN=%s"
+            .formatted(keyType, name, name));
     String signer =
         name.equals(issuer)
             ? "-signkey " + name + ".key"

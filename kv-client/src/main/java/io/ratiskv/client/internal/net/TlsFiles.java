@@ -2,6 +2,7 @@ package io.ratiskv.client.internal.net;
 
 import io.ratiskv.internal.ClientLog;
 import io.ratiskv.protocol.Certificates;
+import io.ratiskv.protocol.KeyCheck;
 import io.ratiskv.protocol.Pem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,6 +26,7 @@ public final class TlsFiles {
   static final String PROVIDER = "io.ratiskv.tls.provider";
 
   private final boolean prefersNative = prefersNative();
+  private final KeyCheck keys = new KeyCheck(prefersNative);
   private final List<Path> authorities;
   private final @Nullable Path certificate;
   private final @Nullable Path key;
@@ -149,12 +151,16 @@ public final class TlsFiles {
 
   /** Returns the problem of a new identity, if there is a previous one that has none. */
   private Optional<String> objection(Pem.Identity next) {
-    return identity == null || problem(identity).isPresent() ? Optional.empty() : problem(next);
+    Pem.Identity previous = identity;
+    return previous == null
+        ? Optional.empty()
+        : problem(next).filter(why -> problem(previous).isEmpty());
   }
 
-  private static Optional<String> problem(Pem.Identity identity) {
+  private Optional<String> problem(Pem.Identity identity) {
     X509Certificate own = identity.chain().get(0);
     return Certificates.dateProblem(own)
-        .or(() -> Certificates.usageProblem(own, Certificates.Side.CLIENT));
+        .or(() -> Certificates.usageProblem(own, Certificates.Side.CLIENT))
+        .or(() -> keys.problem(identity));
   }
 }
