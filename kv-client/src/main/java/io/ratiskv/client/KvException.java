@@ -33,7 +33,7 @@ public abstract class KvException extends RuntimeException {
    */
   static KvException of(String call, Failure failure, @Nullable WriteId id) {
     Outcome outcome = failure.isUnknown() ? Outcome.UNKNOWN : Outcome.NOT_APPLIED;
-    Reason reason = new Reason(call + ": " + failure.text(), outcome, failure.cause());
+    Reason reason = new Reason(call + ": " + failure.textWithAdvice(), outcome, failure.cause());
     KvException exception =
         switch (failure.kind()) {
           case CANCELLED, CLOSED -> new ClientClosedException(reason);

@@ -1,6 +1,7 @@
 package io.ratiskv.service;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.ratiskv.protocol.DirectMemory;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.RatisVersion;
@@ -42,6 +43,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /** One server of a cluster: its data directory, its Ratis server, and the client service. */
 public final class KvServer implements AutoCloseable {
@@ -102,6 +104,7 @@ public final class KvServer implements AutoCloseable {
       ServerConfig config, Fatal fatal, Predicate<String> isReachable, Consumer<String> status)
       throws IOException {
     ServerRelease.log("starting", config);
+    DirectMemory.warnIfLow(LoggerFactory.getLogger(KvServer.class)::warn);
     // Validate before anything is written to disk.
     check(config);
     ServerContext context = ServerContext.open(config, fatal, TestHooks.of(isReachable), status);

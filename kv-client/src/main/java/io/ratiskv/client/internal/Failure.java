@@ -1,5 +1,6 @@
 package io.ratiskv.client.internal;
 
+import io.ratiskv.protocol.DirectMemory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +55,17 @@ public record Failure(
   public static Failure timedOut(long timeoutNanos, Failure last) {
     String text = "timed out after " + timeoutNanos / 1_000_000 + " ms; last error: " + last.text;
     return new Failure(Kind.TIMED_OUT, text, last.cause);
+  }
+
+  /**
+   * Returns the text, with advice if direct memory may have run out. A low limit is reason enough,
+   * because a client cannot see that an embedded server has hit it.
+   */
+  public String textWithAdvice() {
+    boolean isOutage = kind == Kind.TIMED_OUT || kind == Kind.UNAVAILABLE;
+    return DirectMemory.isExhausted(cause) || (isOutage && DirectMemory.isLow())
+        ? text + " (" + DirectMemory.advice() + ")"
+        : text;
   }
 
   /** Returns this failure with an unknown outcome. */

@@ -6,6 +6,7 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.turbo.TurboFilter;
 import ch.qos.logback.core.spi.FilterReply;
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.protocol.DirectMemory;
 import io.ratiskv.statemachine.Fatal;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -40,7 +41,9 @@ final class ProcessHalter implements Fatal {
 
   private void report(Reason reason, String message, Throwable cause) {
     shell.note("server " + server + " is exiting: " + reason + ": " + message.replace('\n', ' '));
-    if (reason == Reason.OUT_OF_MEMORY) {
+    if (DirectMemory.isExhausted(cause)) {
+      shell.note(DirectMemory.advice());
+    } else if (reason == Reason.OUT_OF_MEMORY) {
       shell.note(
           "the maximum heap size is "
               + (Runtime.getRuntime().maxMemory() >> 20)

@@ -1,6 +1,8 @@
 package io.ratiskv.client.internal.net;
 
 import io.ratiskv.client.internal.net.Link.Use;
+import io.ratiskv.internal.ClientLog;
+import io.ratiskv.protocol.DirectMemory;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.KvGrpc;
@@ -73,6 +75,7 @@ public final class GrpcTransport implements Transport {
 
   public GrpcTransport(Channels channels) {
     Channels.checkGrpc();
+    DirectMemory.warnIfLow(warning -> ClientLog.of(GrpcTransport.class).warn(warning));
     var unused = channels.prepare();
     this.channels = channels;
     NetworkThreads.join(this);
