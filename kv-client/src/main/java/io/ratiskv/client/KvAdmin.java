@@ -217,7 +217,8 @@ public final class KvAdmin implements AutoCloseable {
    * @param endpoint {@code host:port} of any server
    * @param id the name or ID of the new leader
    * @throws RefusedException if there is no such member
-   * @throws UnavailableException if the server cannot reach a leader, or the transfer fails
+   * @throws UnavailableException if the server cannot reach a leader, or the transfer fails. If its
+   *     outcome is unknown, the member may still become the leader
    */
   public void transferLeadership(String endpoint, String id) {
     TransferLeadershipRequest request =

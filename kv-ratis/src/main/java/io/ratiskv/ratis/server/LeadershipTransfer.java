@@ -2,6 +2,7 @@ package io.ratiskv.ratis.server;
 
 import static io.ratiskv.ratis.server.AdminFailures.refused;
 import static io.ratiskv.ratis.server.AdminFailures.retryable;
+import static io.ratiskv.ratis.server.AdminFailures.unknown;
 
 import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.ratis.Peer;
@@ -44,6 +45,13 @@ public final class LeadershipTransfer {
   private final RatisRaft raft;
   private final RaftServer.Division division;
 
+  private enum Outcome {
+    DONE,
+    REJECTED,
+    /** The transfer began. Its timeout does not stop the target's election. */
+    UNKNOWN
+  }
+
   public LeadershipTransfer(RatisRaft raft) {
     this.raft = raft;
     this.division = raft.division;
@@ -51,8 +59,8 @@ public final class LeadershipTransfer {
 
   /**
    * Transfers leadership to a member. Fails with {@code FAILED_PRECONDITION} if the target is not a
-   * member or does not respond, and with {@code ABORTED} if it did not take over or this server is
-   * not the leader.
+   * member or does not respond, with {@code ABORTED} if this server cannot begin a transfer now,
+   * and with {@code UNAVAILABLE} if the target has not taken over in time, but still may.
    *
    * <p>Clients have to wait during a failed transfer too, so callers shouldn't retry automatically.
    */
@@ -72,9 +80,17 @@ public final class LeadershipTransfer {
     }
     return transfer(next)
         .thenAccept(
-            done -> {
-              if (!done) {
-                throw retryable(id + " did not take over in time, or is not up to date");
+            outcome -> {
+              if (outcome == Outcome.REJECTED) {
+                throw retryable(
+                    id + " did not take over, because the leader or the members are changing");
+              }
+              if (outcome == Outcome.UNKNOWN) {
+                throw unknown(
+                    id
+                        + " did not take over within "
+                        + TIMEOUT.toSeconds()
+                        + " s, but still may; 'kv status' shows the leader");
               }
             });
   }
@@ -90,7 +106,7 @@ public final class LeadershipTransfer {
       return Optional.empty();
     }
     Optional<RaftPeerId> next = bestFollower();
-    return next.isPresent() && transfer(next.get()).join()
+    return next.isPresent() && transfer(next.get()).join() == Outcome.DONE
         ? next.map(RaftPeerId::toString)
         : Optional.empty();
   }
@@ -122,33 +138,34 @@ public final class LeadershipTransfer {
         .findFirst();
   }
 
-  /** Completes with whether the transfer succeeded, after four seconds at most. */
-  private CompletableFuture<Boolean> transfer(RaftPeerId next) {
+  /** Completes after four seconds at most. */
+  private CompletableFuture<Outcome> transfer(RaftPeerId next) {
     long start = System.nanoTime();
     return ask(next)
         .orTimeout(2 * TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
         .handle(
             (reply, failure) -> {
               if (reply == null || reply.isSuccess()) {
-                return reply != null;
+                return reply == null ? Outcome.UNKNOWN : Outcome.DONE;
               }
+              if (!wasAccepted(reply.getException())) {
+                return Outcome.REJECTED;
+              }
+              // Ratis 3.3.0 keeps a transfer that could not start pending forever, and blocks
+              // writes.
               boolean early = System.nanoTime() - start < TIMEOUT.toNanos() / 2;
-              if (early && isAbandoned(reply.getException()) && raft.isLeader()) {
+              if (early && raft.isLeader()) {
                 LOG.warn(
                     "a leadership transfer could not start; stepping down so that the cluster"
                         + " accepts requests again");
                 // The next leader, which may be this server again, has no pending transfer.
                 var unused = ask(null);
               }
-              return false;
+              return Outcome.UNKNOWN;
             });
   }
 
-  /**
-   * Returns whether Ratis 3.3.0 failed to start the transfer but keeps it pending forever. In that
-   * state the leader accepts no writes.
-   */
-  private static boolean isAbandoned(@Nullable Throwable failure) {
+  private static boolean wasAccepted(@Nullable Throwable failure) {
     // Only the result of an accepted transfer has this text; an outright rejection does not.
     return failure instanceof TransferLeadershipException
         && String.valueOf(failure.getMessage()).contains("the current leader is");

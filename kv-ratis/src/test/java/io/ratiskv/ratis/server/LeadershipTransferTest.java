@@ -97,9 +97,17 @@ class LeadershipTransferTest {
         new TransferLeadershipException(
             "n1@group: Failed to transfer leadership to n2 (the current leader is n1):"
                 + " COMPLETED_EXCEPTIONALLY: Failed to startLeaderElection");
-    assertNotDone();
+    assertFailsWith(Status.Code.UNAVAILABLE);
     assertThat(requests).hasSize(2);
     assertThat(requests.get(1).getNewLeader()).isNull();
+  }
+
+  @Test
+  void aTransferThatTimesOutDuringTheElectionHasAnUnknownOutcome() {
+    failure =
+        new TransferLeadershipException(
+            "n1@group: Failed to transfer leadership to n2 (the current leader is null): TIMED_OUT");
+    assertFailsWith(Status.Code.UNAVAILABLE);
   }
 
   @Test
@@ -108,7 +116,7 @@ class LeadershipTransferTest {
         new TransferLeadershipException(
             "n1@group refused to transfer leadership to peer n2 when raft reconfiguration in"
                 + " progress.");
-    assertNotDone();
+    assertFailsWith(Status.Code.ABORTED);
     assertThat(requests).hasSize(1);
   }
 
@@ -127,10 +135,9 @@ class LeadershipTransferTest {
         .containsExactly(peer("n4").getId(), null);
   }
 
-  private void assertNotDone() {
+  private void assertFailsWith(Status.Code code) {
     assertThatThrownBy(() -> leadershipTransfer.to("n2").join())
         .isInstanceOf(CompletionException.class)
-        .satisfies(
-            e -> assertThat(Status.fromThrowable(e).getCode()).isEqualTo(Status.Code.ABORTED));
+        .satisfies(e -> assertThat(Status.fromThrowable(e).getCode()).isEqualTo(code));
   }
 }
