@@ -126,7 +126,7 @@ final class Backups {
       }
       if (!changes.tryAcquire(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
         throw new TimeoutException(
-            "the backup was aborted because the client read nothing for "
+            "the backup was aborted because the client read too slowly: nothing could be sent for "
                 + TIMEOUT.toSeconds()
                 + " s");
       }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * Scans are throttled while there are writes ({@link Pace}). Thread-safe.
  */
 public final class Scans extends RangeCalls<Scans.Scan> {
-  /** The default time after which a scan is closed if its client reads nothing. */
+  /** The default time after which a scan is closed if its client has no room for a page. */
   public static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   /** How often open scans are checked. Short, as writes can replace much of a small heap in 1 s. */
@@ -96,7 +96,7 @@ public final class Scans extends RangeCalls<Scans.Scan> {
     return requests.entriesScanned();
   }
 
-  /** Returns the number of scans that timed out because their client read nothing. */
+  /** Returns the number of scans that timed out because their client read too slowly. */
   public long timeouts() {
     return timeouts.get();
   }
@@ -190,9 +190,9 @@ public final class Scans extends RangeCalls<Scans.Scan> {
         timeouts.incrementAndGet();
         fail(
             Status.ABORTED.withDescription(
-                "the scan was closed because the client read nothing for "
+                "the scan was closed because the client read too slowly: no page could be sent for "
                     + timeout.toSeconds()
-                    + " s"));
+                    + " s. Read faster or scan smaller ranges"));
       } else if (pages != null && retainsTooMuch(pages)) {
         fail(
             Status.ABORTED.withDescription(

@@ -375,6 +375,7 @@ class ScanTest {
 
       await().until(() -> call.failure() != null);
       assertThat(Status.fromThrowable(call.failure()).getCode()).isEqualTo(Status.Code.ABORTED);
+      assertThat(call.failure()).hasMessageContaining("read too slowly");
       assertThat(shortTimeout.timeouts()).isEqualTo(1);
       assertThat(shortTimeout.open()).isZero();
     }
