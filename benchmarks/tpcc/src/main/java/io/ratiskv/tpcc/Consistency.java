@@ -1,5 +1,6 @@
 package io.ratiskv.tpcc;
 
+import io.ratiskv.client.ReadView;
 import io.ratiskv.tpcc.Schema.DistrictKey;
 import io.ratiskv.tpcc.Schema.RowKey;
 import java.util.HashMap;
@@ -40,9 +41,9 @@ final class Consistency {
    *
    * @throws IllegalStateException if a condition does not hold
    */
-  static long check(Schema db, Api.Tables tables) {
+  static long check(Schema db, ReadView view) {
     Consistency check = new Consistency();
-    check.addAll(db, tables);
+    check.addAll(db, view);
     if (!check.nonZero.isEmpty()) {
       throw new IllegalStateException(
           "the data is inconsistent: " + check.nonZero.entrySet().stream().limit(10).toList());
@@ -50,15 +51,15 @@ final class Consistency {
     return check.rows;
   }
 
-  private void addAll(Schema db, Api.Tables tables) {
+  private void addAll(Schema db, ReadView view) {
     Map<DistrictKey, Integer> nextOrders = new HashMap<>();
     Set<DistrictKey> withNewOrders = new HashSet<>();
     read(
-        tables,
+        view,
         db.warehouses,
         (key, row) -> add(Condition.WAREHOUSE_TOTAL, key.id(), row.yearToDate()));
     read(
-        tables,
+        view,
         db.districts,
         (key, row) -> {
           nextOrders.put(key, row.nextOrder());
@@ -70,18 +71,18 @@ final class Consistency {
               row.nextOrder());
         });
     read(
-        tables,
+        view,
         db.customers,
         (key, row) -> add(Condition.BALANCES, key.districtKey(), row.balance()));
     read(
-        tables,
+        view,
         db.history,
         (key, row) -> {
           add(Condition.DISTRICT_TOTAL, row.paidAt(), -row.amount());
           add(Condition.BALANCES, key.parentKey().districtKey(), row.amount());
         });
     read(
-        tables,
+        view,
         db.orders,
         (key, row) -> {
           add(Condition.ORDER_NUMBERS, key, -1);
@@ -89,7 +90,7 @@ final class Consistency {
           add(Condition.LINES, key, row.lines());
         });
     read(
-        tables,
+        view,
         db.newOrders,
         (key, row) -> {
           if (withNewOrders.add(key.districtKey())) {
@@ -99,7 +100,7 @@ final class Consistency {
           add(Condition.UNDELIVERED, key, -1);
         });
     read(
-        tables,
+        view,
         db.lines,
         (key, row) -> {
           add(Condition.LINES, key.parentKey(), -1);
@@ -110,8 +111,13 @@ final class Consistency {
         });
   }
 
-  private <K, V> void read(Api.Tables tables, Table<K, V> table, BiConsumer<K, V> action) {
-    tables.forEach(table, action.andThen((key, row) -> rows++));
+  private <K, V> void read(ReadView view, Table<K, V> table, BiConsumer<K, V> action) {
+    view.map(table.map()).stream()
+        .forEach(
+            row -> {
+              action.accept(row.getKey(), row.getValue());
+              rows++;
+            });
   }
 
   /** Requires one row for each number from that of the first key to the end, exclusive. */

@@ -78,13 +78,13 @@ final class Schema {
   final Table<RowKey, Boolean> newOrders;
   final Table<ChildKey, Line> lines;
 
-  Schema(KvClient kv, Api api) {
-    Codec<RowKey> rows = api.keys(RowKey.class);
-    Codec<ChildKey> children = api.keys(ChildKey.class);
-    items = table(kv, "items", api.keys(IdKey.class), Item.class);
-    stock = table(kv, "stock", api.keys(StockKey.class), Stock.class);
-    warehouses = table(kv, "warehouses", api.keys(IdKey.class), Warehouse.class);
-    districts = table(kv, "districts", api.keys(DistrictKey.class), District.class);
+  Schema(KvClient kv) {
+    Codec<RowKey> rows = Codec.ordered(RowKey.class);
+    Codec<ChildKey> children = Codec.ordered(ChildKey.class);
+    items = table(kv, "items", Codec.ordered(IdKey.class), Item.class);
+    stock = table(kv, "stock", Codec.ordered(StockKey.class), Stock.class);
+    warehouses = table(kv, "warehouses", Codec.ordered(IdKey.class), Warehouse.class);
+    districts = table(kv, "districts", Codec.ordered(DistrictKey.class), District.class);
     customers = table(kv, "customers", rows, Customer.class);
     customersByName = table(kv, "customers-by-name", children, Boolean.class);
     history = table(kv, "history", children, History.class);
@@ -96,6 +96,6 @@ final class Schema {
 
   private static <K, V> Table<K, V> table(KvClient kv, String name, Codec<K> keys, Class<V> row) {
     String prefix = PREFIX + name + "/";
-    return new Table<>(KvMap.of(kv, prefix, keys, Jackson2Codec.of(JSON, row)), prefix, keys);
+    return new Table<>(KvMap.of(kv, prefix, keys, Jackson2Codec.of(JSON, row)));
   }
 }

@@ -2,20 +2,39 @@ package io.ratiskv.tpcc;
 
 import static java.util.Objects.requireNonNull;
 
-import io.ratiskv.client.Codec;
 import io.ratiskv.client.KvMap;
+import io.ratiskv.client.MapKeys;
+import io.ratiskv.client.ReadView;
 import io.ratiskv.client.Tx;
 import io.ratiskv.client.TxMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/** A typed map, with the parts that {@link BaselineApi} needs for untyped calls. */
-record Table<K, V>(KvMap<K, V> map, String prefix, Codec<K> keys) {
-  /** Some rows of a table. */
-  record Rows<K>(Table<K, ?> table, List<K> keys) {}
+/** A typed map, with the calls that the transactions make on its rows. */
+record Table<K, V>(KvMap<K, V> map) {
+  MapKeys rows(List<K> wanted) {
+    return map.keys(wanted);
+  }
 
-  Rows<K> rows(List<K> wanted) {
-    return new Rows<>(this, wanted);
+  /** Reads a row that must exist. */
+  V get(ReadView view, K key) {
+    return requireNonNull(view.map(map).get(key));
+  }
+
+  List<Map.Entry<K, V>> scan(ReadView view, K from, K end) {
+    return view.map(map).scan(from, end);
+  }
+
+  /** Returns the lowest key with these first components. */
+  Optional<K> first(ReadView view, Object... leading) {
+    return view.map(map).select(leading).first().map(Map.Entry::getKey);
+  }
+
+  /** Returns the highest key with these first components. */
+  Optional<K> last(ReadView view, Object... leading) {
+    return view.map(map).select(leading).descending().first().map(Map.Entry::getKey);
   }
 
   TxMap<K, V> in(Tx tx) {

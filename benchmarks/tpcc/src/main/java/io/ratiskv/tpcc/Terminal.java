@@ -2,6 +2,7 @@ package io.ratiskv.tpcc;
 
 import io.ratiskv.client.DeadlineExceededException;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.ReadView;
 import io.ratiskv.client.Tx;
 import io.ratiskv.tpcc.Schema.DistrictKey;
 import io.ratiskv.tpcc.Schema.RowKey;
@@ -88,8 +89,8 @@ final class Terminal implements Runnable {
     measure(type, attempt, kv::transact);
   }
 
-  private void read(String type, Function<Api.Reads, Object> attempt) {
-    measure(type, attempt, counted -> work.api().readOnly(kv, counted));
+  private void read(String type, Function<ReadView, Object> attempt) {
+    measure(type, attempt, kv::read);
   }
 
   private <T> void measure(

@@ -49,8 +49,6 @@ public final class Tpcc implements Callable<Integer> {
   @Option(names = "--batched")
   boolean batched;
 
-  private final Api api = Api.detect();
-
   public static void main(String[] arguments) {
     System.exit(new CommandLine(new Tpcc()).execute(arguments));
   }
@@ -66,11 +64,10 @@ public final class Tpcc implements Callable<Integer> {
     ExecutorService threads = Executors.newCachedThreadPool();
     try {
       KvClient patient = connections.get(0).withTimeout(Duration.ofMinutes(2));
-      Schema db = new Schema(patient, api);
+      Schema db = new Schema(patient);
       new Population(patient, db).load(warehouses);
       System.out.printf(
-          "%s: %d terminals, %d clients, %d warehouses%s%s%n",
-          api.getClass().getSimpleName(),
+          "%d terminals, %d clients, %d warehouses%s%s%n",
           terminals,
           clients,
           warehouses,
@@ -78,14 +75,14 @@ public final class Tpcc implements Callable<Integer> {
           HAS_STRICT_MODE ? ", strict" : "");
 
       Results results = new Results();
-      Transactions work = new Transactions(db, api, batched);
+      Transactions work = new Transactions(db, batched);
       List<Future<?>> tasks = new ArrayList<>();
       for (int i = 0; i < terminals; i++) {
         KvClient kv = connections.get(i * clients / terminals);
         tasks.add(threads.submit(new Terminal(i, warehouses, kv, work, results)));
       }
       CountDownLatch stopped = new CountDownLatch(1);
-      if (api.hasSnapshots() && checkSeconds > 0) {
+      if (checkSeconds > 0) {
         tasks.add(
             threads.submit(
                 () -> {
@@ -114,7 +111,7 @@ public final class Tpcc implements Callable<Integer> {
 
   private void check(KvClient kv, Schema db, String when) {
     long start = System.nanoTime();
-    long rows = api.report(kv, tables -> Consistency.check(db, tables));
+    long rows = kv.read(view -> Consistency.check(db, view));
     long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
     System.out.printf("Consistent %s: %d rows in %d ms%n", when, rows, millis);
   }

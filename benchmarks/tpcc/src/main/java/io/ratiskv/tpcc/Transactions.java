@@ -2,6 +2,7 @@ package io.ratiskv.tpcc;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.client.ReadView;
 import io.ratiskv.client.Tx;
 import io.ratiskv.tpcc.Schema.ChildKey;
 import io.ratiskv.tpcc.Schema.Customer;
@@ -20,7 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** One attempt of each of the five transactions. Each returns what its terminal would display. */
-record Transactions(Schema db, Api api, boolean batched) {
+record Transactions(Schema db, boolean batched) {
   record Wanted(StockKey stock, int quantity) {}
 
   /** Identifies a customer. If {@code byName} is set, the key's id is a last name. */
@@ -34,14 +35,12 @@ record Transactions(Schema db, Api api, boolean batched) {
   long newOrder(Tx tx, RowKey buyer, List<Wanted> basket) {
     IdKey home = new IdKey(buyer.warehouse());
     if (batched) {
-      api.fetch(
-          tx,
-          List.of(
-              db.warehouses.rows(List.of(home)),
-              db.districts.rows(List.of(buyer.districtKey())),
-              db.customers.rows(List.of(buyer)),
-              db.items.rows(basket.stream().map(each -> new IdKey(each.stock().item())).toList()),
-              db.stock.rows(basket.stream().map(Wanted::stock).toList())));
+      tx.fetch(
+          db.warehouses.rows(List.of(home)),
+          db.districts.rows(List.of(buyer.districtKey())),
+          db.customers.rows(List.of(buyer)),
+          db.items.rows(basket.stream().map(each -> new IdKey(each.stock().item())).toList()),
+          db.stock.rows(basket.stream().map(Wanted::stock).toList()));
     }
     Warehouse warehouse = requireNonNull(db.warehouses.in(tx).get(home));
     District district =
@@ -76,7 +75,7 @@ record Transactions(Schema db, Api api, boolean batched) {
         tx, new IdKey(at.warehouse()), old -> new Warehouse(old.tax(), old.yearToDate() + amount));
     db.districts.update(
         tx, at, old -> new District(old.tax(), old.yearToDate() + amount, old.nextOrder()));
-    RowKey key = find(api.reads(tx), payer);
+    RowKey key = find(tx, payer);
     Customer before =
         db.customers.update(
             tx,
@@ -86,19 +85,19 @@ record Transactions(Schema db, Api api, boolean batched) {
     return before.balance() - amount;
   }
 
-  List<Object> orderStatus(Api.Reads reads, Lookup buyer) {
-    RowKey key = find(reads, buyer);
-    Customer customer = reads.get(db.customers, key);
+  List<Object> orderStatus(ReadView view, Lookup buyer) {
+    RowKey key = find(view, buyer);
+    Customer customer = db.customers.get(view, key);
     ChildKey newest =
-        reads.last(db.ordersByCustomer, key.warehouse(), key.district(), key.id()).orElseThrow();
+        db.ordersByCustomer.last(view, key.warehouse(), key.district(), key.id()).orElseThrow();
     RowKey order = key.withId(newest.number());
-    return List.of(customer, reads.get(db.orders, order), children(reads, db.lines, order));
+    return List.of(customer, db.orders.get(view, order), children(view, db.lines, order));
   }
 
   int delivery(Tx tx, int warehouse, int carrier) {
     int delivered = 0;
     for (int district = 0; district < Schema.DISTRICTS; district++) {
-      Optional<RowKey> oldest = api.reads(tx).first(db.newOrders, warehouse, district);
+      Optional<RowKey> oldest = db.newOrders.first(tx, warehouse, district);
       if (oldest.isPresent()) {
         deliver(tx, oldest.get(), carrier);
         delivered++;
@@ -110,7 +109,7 @@ record Transactions(Schema db, Api api, boolean batched) {
   private void deliver(Tx tx, RowKey key, int carrier) {
     db.newOrders.in(tx).delete(key);
     Order order = db.orders.update(tx, key, old -> new Order(old.customer(), old.lines(), carrier));
-    List<Map.Entry<ChildKey, Line>> lines = children(api.reads(tx), db.lines, key);
+    List<Map.Entry<ChildKey, Line>> lines = children(tx, db.lines, key);
     for (Map.Entry<ChildKey, Line> each : lines) {
       Line line = each.getValue();
       db.lines
@@ -124,26 +123,25 @@ record Transactions(Schema db, Api api, boolean batched) {
         old -> new Customer(old.discount(), old.balance() + total, old.payments()));
   }
 
-  long stockLevel(Api.Reads reads, DistrictKey at, int threshold) {
-    RowKey next =
-        new RowKey(at.warehouse(), at.district(), reads.get(db.districts, at).nextOrder());
-    return reads.scan(db.lines, next.withId(next.id() - 20).child(0), next.child(0)).stream()
+  long stockLevel(ReadView view, DistrictKey at, int threshold) {
+    RowKey next = new RowKey(at.warehouse(), at.district(), db.districts.get(view, at).nextOrder());
+    return db.lines.scan(view, next.withId(next.id() - 20).child(0), next.child(0)).stream()
         .map(line -> new StockKey(at.warehouse(), line.getValue().stock().item()))
         .distinct()
-        .filter(key -> reads.get(db.stock, key).quantity() < threshold)
+        .filter(key -> db.stock.get(view, key).quantity() < threshold)
         .count();
   }
 
-  private RowKey find(Api.Reads reads, Lookup lookup) {
+  private RowKey find(ReadView view, Lookup lookup) {
     if (!lookup.byName()) {
       return lookup.key();
     }
-    var namesakes = children(reads, db.customersByName, lookup.key());
+    var namesakes = children(view, db.customersByName, lookup.key());
     return lookup.key().withId(namesakes.get((namesakes.size() - 1) / 2).getKey().number());
   }
 
   private static <V> List<Map.Entry<ChildKey, V>> children(
-      Api.Reads reads, Table<ChildKey, V> table, RowKey parent) {
-    return reads.scan(table, parent.child(0), parent.child(Integer.MAX_VALUE));
+      ReadView view, Table<ChildKey, V> table, RowKey parent) {
+    return table.scan(view, parent.child(0), parent.child(Integer.MAX_VALUE));
   }
 }
