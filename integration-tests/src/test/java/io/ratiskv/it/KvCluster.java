@@ -73,7 +73,6 @@ public final class KvCluster
   private List<Duration> electionTimeouts = List.of();
   private Engines engines = Engines.MEMORY;
   private long startIndex = START_INDEX;
-  private boolean ratisReads;
   private boolean shared;
   private boolean keepsData;
 
@@ -117,12 +116,6 @@ public final class KvCluster
   /** Starts the servers from an empty snapshot at {@link #LARGE_INDEX}. */
   KvCluster withLargeIndex() {
     startIndex = LARGE_INDEX;
-    return this;
-  }
-
-  /** Enables Ratis's own linearizable read, which the service doesn't use. */
-  KvCluster withRatisLinearizableReads() {
-    ratisReads = true;
     return this;
   }
 
@@ -177,10 +170,6 @@ public final class KvCluster
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
             properties, time(electionTimeouts.get(1)));
       }
-    }
-    if (ratisReads) {
-      RaftServerConfigKeys.Read.setOption(
-          properties, RaftServerConfigKeys.Read.Option.LINEARIZABLE);
     }
     servers = MiniServers.start(size, startIndex, snapshots, engines, properties, links);
     leader();
