@@ -284,7 +284,7 @@
                 <data>
                   <type>directory</type>
                   <src>${tree}</src>
-                  <includes>NOTICE,*.md,*.json,*.txt,docs/**,examples/**,kv-protocol/**,monitoring/**</includes>
+                  <includes>NOTICE,*.md,*.json,*.txt,docs/**,examples/**,integration-tests/**,kv-*/**,monitoring/**</includes>
                   <mapper>
                     <type>perm</type>
                     <prefix>/usr/share/doc/ratis-kv</prefix>

@@ -2,7 +2,9 @@ package io.ratiskv.dist;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -40,6 +42,14 @@ class ArchiveIT {
 
     assertThat(Bash.run(directory, script, Packages.ARCHIVE, Ports.freeBlock(32_400) + 1))
         .isEqualToIgnoringNewLines("hello, world");
+  }
+
+  @Test
+  void everyFileThatTheReadmeLinksToIsInTheArchive() throws Exception {
+    String readme = Files.readString(Packages.TREE.resolve("README.md"));
+    assertThat(Pattern.compile("]\\(([^):#]+)[)#]").matcher(readme).results())
+        .isNotEmpty()
+        .allSatisfy(link -> assertThat(Packages.TREE.resolve(link.group(1))).exists());
   }
 
   @Test
