@@ -68,7 +68,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
 
     <!-- Tests. Surefire and Failsafe both read these properties; see also the profile "full". -->
-    <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -Djdk.tls.server.enableSessionTicketExtension=false ${test.jdk.flags} ${test.module.flags} @{test.coverage.agent}</argLine>
+    <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Duser.language=en -Duser.country=US -Djdk.tls.server.enableSessionTicketExtension=false ${test.jdk.flags} ${test.module.flags} @{test.coverage.agent}</argLine>
     <excludedGroups>slow,on-request</excludedGroups>
     <forkCount>${test.forks}</forkCount>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
@@ -77,7 +77,11 @@
     <test.forks>1</test.forks>
     <test.forks.full>2</test.forks.full>
     <test.full>false</test.full>
+    <!-- What a developer's shell may set for the kv command. No process that a test starts must reach that cluster. -->
+    <test.hidden.variables>KV_CLUSTER,KV_CONFIG,KV_DEBUG,KV_ENDPOINTS,KV_JAVA_OPTS,KV_SERVER_JAVA_OPTS,KV_TIMEOUT,KV_TLS_CA,KV_TLS_CERT,KV_TLS_KEY</test.hidden.variables>
     <test.jdk.flags/>
+    <!-- Tests compare messages, in which numbers follow the locale. This one is for the processes that they start. -->
+    <test.locale>C.UTF-8</test.locale>
     <test.module.flags/>
     <!-- The phase in which the compatibility tests' earlier releases are built from their commits. -->
     <test.releases.phase>none</test.releases.phase>
@@ -493,6 +497,10 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>${maven-surefire.version}</version>
           <configuration>
+            <environmentVariables>
+              <LC_ALL>${test.locale}</LC_ALL>
+            </environmentVariables>
+            <excludedEnvironmentVariables>${test.hidden.variables}</excludedEnvironmentVariables>
             <forkedProcessTimeoutInSeconds>${test.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <runOrder>alphabetical</runOrder>
             <systemPropertyVariables>
@@ -544,6 +552,10 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${maven-surefire.version}</version>
           <configuration>
+            <environmentVariables>
+              <LC_ALL>${test.locale}</LC_ALL>
+            </environmentVariables>
+            <excludedEnvironmentVariables>${test.hidden.variables}</excludedEnvironmentVariables>
             <forkedProcessTimeoutInSeconds>${test.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <runOrder>alphabetical</runOrder>
             <systemPropertyVariables>

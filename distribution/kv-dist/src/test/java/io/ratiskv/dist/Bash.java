@@ -29,11 +29,11 @@ final class Bash {
     Path out = directory.resolve("bash.out");
     Path err = directory.resolve("bash.err");
     Process process =
-        new ProcessBuilder(
+        Programs.builder(
                 Stream.concat(
                         Stream.of("bash", "-c", PROLOGUE + script, "bash"), Stream.of(arguments))
                     .map(Object::toString)
-                    .toList())
+                    .toArray(String[]::new))
             .directory(directory.toFile())
             .redirectInput(new File("/dev/null"))
             .redirectOutput(out.toFile())

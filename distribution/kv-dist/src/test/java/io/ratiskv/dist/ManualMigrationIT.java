@@ -190,7 +190,7 @@ class ManualMigrationIT {
 
   private static void start(String... command) throws IOException {
     SERVERS.add(
-        new ProcessBuilder(command)
+        Programs.builder(command)
             .directory(folder.toFile())
             .redirectErrorStream(true)
             .redirectOutput(

@@ -115,7 +115,7 @@ final class ManualShell {
     Path log = folder.resolve("script.log");
     Path file = Files.writeString(folder.resolve("script.sh"), script);
     ProcessBuilder builder =
-        new ProcessBuilder("bash", file.toString())
+        Programs.builder("bash", file.toString())
             .directory(folder.toFile())
             .redirectInput(ProcessBuilder.Redirect.from(Path.of("/dev/null").toFile()))
             .redirectErrorStream(true)

@@ -30,7 +30,7 @@ class PackageIT {
     Path out = folder.resolve("out");
     Path root = Files.createDirectory(folder.resolve("root"));
     Process process =
-        new ProcessBuilder(
+        Programs.builder(
                 "bash",
                 "src/test/sh/use-package.sh",
                 packed.toString(),
