@@ -35,6 +35,22 @@ import org.slf4j.LoggerFactory;
  * takes snapshots of it. The rest of the server uses its {@link AppliedState} and its {@link
  * SnapshotAccess}.
  *
+ * <ul>
+ *   <li><b>Put and append.</b> {@link #applyTransaction} passes each entry to the {@link KvState},
+ *       whose {@code BatchExecutor} runs these and all other writes.
+ *   <li><b>The deduplication table.</b> The {@link io.ratiskv.statemachine.core.SessionTable} keeps
+ *       the replies of each client's session, so a resent write gets its stored reply. The table is
+ *       replicated with the data, and is part of every snapshot.
+ *   <li><b>Snapshots and log compaction.</b> The {@link SnapshotScheduler} decides when to take a
+ *       snapshot, and {@link #takeSnapshot} tells Ratis how much of the log it may delete. {@link
+ *       #initialize} and {@link #reinitialize} load a snapshot.
+ *   <li><b>Get.</b> Reads never enter Ratis's {@code query}, because even its linearizable read can
+ *       return a stale value on a partitioned leader ({@code docs/internals/ratis-notes.md}). The
+ *       leader serves a read from the {@link AppliedState}, with {@link KvState#get}, once a
+ *       leadership check or a log entry that began after the read has succeeded. See the service's
+ *       {@code Committer} and {@code ReadIndex}.
+ * </ul>
+ *
  * <p>Ratis calls {@code initialize} once. Each time the leader sends a snapshot, Ratis calls {@code
  * pause} and then, on the applying thread, {@code reinitialize}. On shutdown it calls {@code
  * close}; an instance cannot be reused after that.

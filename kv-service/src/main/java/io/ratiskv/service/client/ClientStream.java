@@ -234,7 +234,7 @@ final class ClientStream {
     if (!deferred.isEmpty() && nowNanos - deferredNanos >= Scans.TIMEOUT.toNanos()) {
       fail(
           Status.ABORTED.withDescription(
-              "the stream was closed because the client read nothing for "
+              "the stream was closed because the client read too slowly: a reply has waited for "
                   + Scans.TIMEOUT.toSeconds()
                   + " s"));
     }

@@ -108,7 +108,7 @@ class DiskReadTest {
 
     stream.failIfStalled(System.nanoTime() + Scans.TIMEOUT.toNanos());
 
-    assertThat(call.failure()).hasMessageContaining("the client read nothing");
+    assertThat(call.failure()).hasMessageContaining("the client read too slowly");
     await().until(() -> references.get() == 0);
   }
 
