@@ -181,7 +181,7 @@ class UndoTest {
   }
 
   @Test
-  void linesWorkAsPeopleSaveThemAndAnInterruptedUndoIsFinished(@TempDir Path saved)
+  void linesWorkAsPeopleSaveThemAndAKeyThatOtherLinesRestoredCountsAsChanged(@TempDir Path saved)
       throws IOException {
     put("a", "1", "b", "2");
     kv.put((prefix + "c").getBytes(UTF_8), new byte[] {(byte) 0xff});
@@ -196,8 +196,9 @@ class UndoTest {
     String text = "\uFEFF" + String.join("\r\n\r\n", lines);
     Path file = Files.write(saved.resolve("utf-16"), text.substring(1).getBytes(UTF_16));
 
-    assertThat(run(new byte[0], "undo", file.toString(), "--dry-run").out()).startsWith("2 keys");
-    assertThat(undo(text).out()).isEqualTo("2 keys restored, 1 already as before\n");
+    assertThat(run(new byte[0], "undo", file.toString(), "--dry-run").out()).contains("2 keys");
+    assertThat(undo(text).err()).contains("nothing was changed: --skip-changed");
+    assertThat(undo(text, "--skip-changed").out()).endsWith("2 keys restored, 1 changed since\n");
     assertThat(contents()).startsWith("a=1 b=2");
     assertThat(kv.get(prefix + "c").value()).containsExactly(0xff);
   }
@@ -246,6 +247,22 @@ class UndoTest {
 
     assertThat(undo(damage()).out()).isEqualTo("2001 keys restored\n");
     assertThat(contents().equals(before)).isTrue();
+  }
+
+  @Test
+  void undoingTheEndOfAnUndoDoesNotBringBackItsProgressKey() {
+    beginDamage();
+    for (int i = 0; i < 400; i++) {
+      var unused = kv.async().put(prefix + (1000 + i), "bad");
+    }
+    assertThat(undo(damage()).out()).isEqualTo("400 keys restored\n");
+    prefix = "ratiskv/undo/";
+    List<String> ofProgress = damage().lines().toList();
+    assertThat(ofProgress).hasSize(3);
+
+    assertThat(undo(ofProgress.get(1) + "\n" + ofProgress.get(2)).exitCode()).isZero();
+
+    assertThat(contents()).isEmpty();
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.ratiskv.cli.transfer;
 
+import io.ratiskv.cli.transfer.UndoRecord.Position;
 import io.ratiskv.client.GetResult;
 import io.ratiskv.client.KvClient;
 import java.util.ArrayList;
@@ -8,17 +9,17 @@ import java.util.List;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
-/** Compares each key of an {@link UndoPlan} with the cluster, on its own. Not thread-safe. */
+/** Compares each key of an {@link UndoPlan} with the cluster. Not thread-safe. */
 final class KeyStates {
   enum State {
     /** As its last line left it. */
     DAMAGED,
     /** Written by this run. */
     RESTORED,
-    /** As before its first line again, because of an undo or another writer. */
+    /** Restored or skipped by an earlier run, according to the {@link UndoRecord}. */
+    HANDLED,
+    /** As before its first line again, which any later write may have caused. */
     BACK,
-    /** As before its first line again, and not because of an undo of these lines. */
-    CHANGED_BACK,
     CHANGED,
     /** Created and deleted by its lines, and still gone. */
     TRANSIENT,
@@ -27,42 +28,50 @@ final class KeyStates {
     /** Has a lease, or had one before its first line. */
     LEASED;
 
-    boolean isChanged() {
-      return this == CHANGED || this == CHANGED_BACK;
+    boolean isUndone() {
+      return this == DAMAGED || this == RESTORED || this == HANDLED;
     }
   }
 
-  private static final int READ_KEYS = UndoSteps.MAX_COMMIT_KEYS;
+  private static final int READ_KEYS = 256;
   private static final int READ_BYTES = 256 << 10;
 
   private final KvClient kv;
   private final UndoPlan plan;
   private final State[] states;
   private final long[] versions;
-  private final boolean[] hasTtl;
+  private boolean undoesAny;
 
-  private KeyStates(KvClient kv, UndoPlan plan) {
+  KeyStates(KvClient kv, UndoPlan plan) {
     this.kv = kv;
     this.plan = plan;
     states = new State[plan.keys()];
     versions = new long[plan.keys()];
-    hasTtl = new boolean[plan.keys()];
   }
 
   /**
    * Reads all keys, not atomically, and gives the plan the earlier values that it lacks.
    *
    * @param progress receives the number of keys of each read
+   * @return whether the undo can complete without any skipped change, in this or an earlier run
    * @throws BadFileException if a value contradicts a compact line
    */
-  static KeyStates read(KvClient kv, UndoPlan plan, IntConsumer progress) {
-    KeyStates all = new KeyStates(kv, plan);
-    all.refresh(IntStream.range(0, plan.keys()).toArray(), progress);
-    return all;
+  boolean check(UndoSteps steps, UndoRecord record, IntConsumer progress) {
+    read(IntStream.range(0, plan.keys()).toArray(), progress);
+    // Read last, the record covers all that a concurrent run has done to those keys.
+    Position done = record.read();
+    for (int key : steps.keys(0, done.keys()).toArray()) {
+      boolean isUntouched = isDamaged(key) && versions[key] != 0;
+      boolean mayBeSkipped =
+          of(key) == State.LEASED || (done.hasSkipped() && of(key) == State.CHANGED);
+      states[key] = isUntouched || mayBeSkipped ? of(key) : State.HANDLED;
+    }
+    undoesAny |= done.keys() > 0;
+    return countChanged() == 0 && !done.hasSkipped();
   }
 
-  /** Reads some keys again. */
-  void refresh(int[] keys, IntConsumer progress) {
+  /** Reads some keys that this undo has not restored. */
+  void read(int[] keys, IntConsumer progress) {
     for (int start = 0; start < keys.length; ) {
       List<byte[]> names = new ArrayList<>();
       long bytes = 0;
@@ -72,19 +81,16 @@ final class KeyStates {
         bytes += plan.name(key).length + Math.max(plan.earlierBytes(key), plan.lastBytes(key));
       }
       for (GetResult current : kv.getAllBinary(names)) {
-        update(keys[start++], current);
+        int key = keys[start++];
+        versions[key] = current.version();
+        states[key] = judge(key, current);
+        if (isDamaged(key) && plan.lacksEarlierValue(key)) {
+          plan.takeEarlierValue(key, current.value());
+        }
       }
       progress.accept(names.size());
     }
-  }
-
-  private void update(int key, GetResult current) {
-    versions[key] = current.version();
-    hasTtl[key] = current.expiresAfter().isPresent();
-    states[key] = judge(key, current);
-    if (isDamaged(key) && plan.lacksEarlierValue(key)) {
-      plan.takeEarlierValue(key, current.value());
-    }
+    undoesAny = Arrays.stream(states).anyMatch(State::isUndone);
   }
 
   private State judge(int key, GetResult current) {
@@ -94,10 +100,8 @@ final class KeyStates {
     boolean isAsLeft = current.version() == plan.expectedVersion(key);
     boolean shouldExist = plan.ttlMillis(key) > 0;
     if (!shouldExist && !current.found()) {
-      if (plan.existed(key)) {
-        return State.EXPIRED;
-      }
-      return isAsLeft ? State.TRANSIENT : State.BACK;
+      State ifCreated = isAsLeft ? State.TRANSIENT : State.BACK;
+      return plan.existed(key) ? State.EXPIRED : ifCreated;
     }
     // The version comes first, because a change may have replaced only the TTL.
     if (isAsLeft) {
@@ -106,7 +110,7 @@ final class KeyStates {
     boolean isBack =
         shouldExist
             && current.found()
-            && hasTtl[key] == plan.hadTtl(key)
+            && current.expiresAfter().isPresent() == plan.hadTtl(key)
             && plan.isEarlierValue(key, current.value());
     return isBack ? State.BACK : State.CHANGED;
   }
@@ -123,14 +127,9 @@ final class KeyStates {
     return states[key] == State.DAMAGED;
   }
 
-  /** Returns whether any of the keys has a state. */
-  boolean any(int[] keys, State state) {
-    for (int key : keys) {
-      if (states[key] == state) {
-        return true;
-      }
-    }
-    return false;
+  /** A key that is back counts as changed, unless the undo writes no key at all. */
+  boolean isChanged(int key) {
+    return states[key] == State.CHANGED || (states[key] == State.BACK && undoesAny);
   }
 
   long count(State state) {
@@ -138,18 +137,11 @@ final class KeyStates {
   }
 
   long countChanged() {
-    return Arrays.stream(states).filter(State::isChanged).count();
+    return IntStream.range(0, states.length).filter(this::isChanged).count();
   }
 
   /** Returns the version that was read; 0 if the key did not exist. */
   long version(int key) {
     return versions[key];
-  }
-
-  /** Returns by how many bytes restoring a damaged key grows the data; may be negative. */
-  long growthBytes(int key) {
-    int restoredBytes = plan.ttlMillis(key) > 0 ? plan.earlierBytes(key) : -1;
-    return plan.dataBytes(key, restoredBytes, plan.hadTtl(key))
-        - plan.dataBytes(key, plan.lastBytes(key), hasTtl[key]);
   }
 }

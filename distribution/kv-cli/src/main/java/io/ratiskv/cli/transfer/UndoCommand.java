@@ -9,6 +9,7 @@ import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.transfer.KeyStates.State;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
+import io.ratiskv.client.Outcome;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
@@ -32,10 +33,10 @@ import picocli.CommandLine.Parameters;
       "Each key gets back the value and the TTL that it had before its first change in the file."
           + " Every write is conditional on the key's version. Keys with a lease are skipped.",
       "If any key has changed since, the command lists those keys, changes nothing and exits with"
-          + " 9. That includes a key that another writer has put back without the rest of its"
-          + " transaction. It cannot see a later change of only a TTL, or that a deleted key was"
-          + " created and deleted again.",
-      "An undo is not atomic, but running it again with the same lines finishes it."
+          + " 9. That includes a key that was put back to its earlier value. It cannot see a"
+          + " later change of only a TTL, or that a deleted key was created and deleted again.",
+      "A large undo is not atomic. It records its progress, so running it again with the same lines"
+          + " finishes it."
     },
     footer = {
       "",
@@ -100,7 +101,7 @@ public final class UndoCommand implements Callable<Integer> {
     Progress progress = new Progress(shell, lines -> "validated " + lines + " lines so far");
     try (InputStream file = isInput ? null : Files.newInputStream(path);
         Reader text = TextFile.openOnce(file == null ? shell.in() : file, e -> notText(name, e))) {
-      return UndoPlan.of(text, values, progress);
+      return new UndoPlan(text, values, progress);
     }
   }
 
@@ -120,26 +121,58 @@ public final class UndoCommand implements Callable<Integer> {
       return ExitCode.DONE;
     }
     UndoSteps steps = new UndoSteps(plan);
-    try (KvClient kv = client.builder(TIMEOUT).rejectClusterReset(true).build()) {
+    try (KvClient kv = client.builder(TIMEOUT).rejectClusterReset(true).build();
+        UndoRecord record = new UndoRecord(shell, kv, plan, steps)) {
       checkEpoch(plan);
-      KeyStates states = check(kv, plan, steps);
-      UndoReport report = new UndoReport(shell, plan, states);
-      report.listChanged();
-      if (states.countChanged() > 0 && !skipsChanged) {
-        report.summarize(dryRun ? "would be restored" : "could be restored");
-        shell.note("nothing was changed: --skip-changed restores the keys that have not changed");
-        return dryRun ? ExitCode.DONE : ExitCode.CONDITION_FAILED;
+      KeyStates states = new KeyStates(kv, plan);
+      try {
+        return restore(plan, steps, states, record);
+      } catch (KvException | UndoPass.Stopped | TemporaryFileException e) {
+        throw stopped(states.count(State.RESTORED), e);
       }
-      // Before the writes, because a run after an interruption may no longer see the reason.
-      report.namePartialTransactions(dryRun ? "would be restored" : "is restored");
-      if (!dryRun) {
-        // The client is connected now, and stays with its epoch.
-        checkEpoch(plan);
-        write(kv, plan, steps, states, report);
-      }
-      report.summarize(dryRun ? "would be restored" : "restored");
+    }
+  }
+
+  private ExitCode restore(UndoPlan plan, UndoSteps steps, KeyStates states, UndoRecord record) {
+    boolean isUnchanged = states.check(steps, record, progress("checked", plan.keys()));
+    UndoReport report = new UndoReport(shell, plan, states);
+    report.listChanged();
+    if (!isUnchanged && !skipsChanged) {
+      report.summarize(dryRun ? "would be restored" : "could be restored");
+      shell.note("nothing was changed: --skip-changed restores the keys that have not changed");
+      return dryRun ? ExitCode.DONE : ExitCode.CONDITION_FAILED;
+    }
+    // Before the writes, because a run after an interruption may no longer see the reason.
+    report.namePartialTransactions(dryRun ? "would be restored" : "is restored");
+    if (dryRun) {
+      report.summarize("would be restored");
       return ExitCode.DONE;
     }
+    // The client is connected now, and stays with its epoch.
+    checkEpoch(plan);
+    IntConsumer onChanged =
+        key -> {
+          if (!skipsChanged) {
+            throw new UndoPass.Stopped(Row.describe(plan.name(key)) + " changed during the undo");
+          }
+          report.list(key);
+        };
+    IntConsumer progress = progress("finished", states.count(State.DAMAGED));
+    new UndoPass(client.timeout(TIMEOUT), plan, steps, states, record, progress, onChanged).run();
+    report.namePartialTransactions("is restored");
+    report.summarize("restored");
+    // Until the user knows that the undo is complete, another run must find the record.
+    record.remove();
+    return ExitCode.DONE;
+  }
+
+  private static CommandException stopped(long restored, RuntimeException e) {
+    String reason = e instanceof KvException call ? CommandException.reason(call) : e.getMessage();
+    boolean isUnknown = e instanceof KvException call && call.outcome() != Outcome.NOT_APPLIED;
+    String stopped = "the undo stopped after restoring " + Count.of(restored, "key");
+    return restored > 0 || isUnknown
+        ? new CommandException(ExitCode.UNKNOWN, stopped + ", and can be run again: " + reason, e)
+        : new CommandException(ExitCode.NOT_APPLIED, reason + ". Nothing was changed", e);
   }
 
   private IntConsumer progress(String done, long all) {
@@ -157,61 +190,6 @@ public final class UndoCommand implements Callable<Integer> {
                 .formatted(plan.epoch(), epoch),
             null);
       }
-    }
-  }
-
-  private KeyStates check(KvClient kv, UndoPlan plan, UndoSteps steps) {
-    try {
-      KeyStates states = KeyStates.read(kv, plan, progress("checked", plan.keys()));
-      EarlierUndo.markOtherWriters(plan, steps, states);
-      return states;
-    } catch (KvException e) {
-      throw notApplied(CommandException.reason(e), e);
-    }
-  }
-
-  private void write(
-      KvClient kv, UndoPlan plan, UndoSteps steps, KeyStates states, UndoReport report) {
-    IntConsumer onChanged =
-        key -> {
-          if (!skipsChanged) {
-            throw new ChangedMeanwhile(Row.describe(plan.name(key)) + " changed during the undo");
-          }
-          report.list(key);
-        };
-    IntConsumer progress = progress("finished", states.count(State.DAMAGED));
-    UndoPass pass =
-        new UndoPass(kv, client.timeout(TIMEOUT), plan, steps, states, progress, onChanged);
-    try {
-      pass.run();
-    } catch (KvException e) {
-      throw stopped(pass, states, CommandException.reason(e), e);
-    } catch (ChangedMeanwhile | TemporaryFileException e) {
-      throw stopped(pass, states, String.valueOf(e.getMessage()), e);
-    }
-    report.namePartialTransactions("is restored");
-  }
-
-  private static CommandException stopped(
-      UndoPass pass, KeyStates states, String reason, Exception cause) {
-    return pass.mayHaveWritten()
-        ? new CommandException(
-            ExitCode.UNKNOWN,
-            "the undo stopped after restoring %s, and can be run again: %s"
-                .formatted(Count.of(states.count(State.RESTORED), "key"), reason),
-            cause)
-        : notApplied(reason, cause);
-  }
-
-  private static CommandException notApplied(String reason, Exception cause) {
-    return new CommandException(ExitCode.NOT_APPLIED, reason + ". Nothing was changed", cause);
-  }
-
-  private static final class ChangedMeanwhile extends RuntimeException {
-    private static final long serialVersionUID = 1;
-
-    ChangedMeanwhile(String message) {
-      super(message);
     }
   }
 }

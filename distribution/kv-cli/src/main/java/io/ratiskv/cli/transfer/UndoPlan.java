@@ -1,14 +1,15 @@
 package io.ratiskv.cli.transfer;
 
 import io.ratiskv.cli.transfer.EarlierValues.Header;
+import io.ratiskv.protocol.Fingerprint;
 import io.ratiskv.statemachine.core.KvState;
 import java.io.IOException;
 import java.io.Reader;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import java.util.zip.CRC32C;
@@ -17,12 +18,15 @@ import java.util.zip.CRC32C;
  * What a file of changes asks for: each key gets back what it had before its first change, if it is
  * still as its last change left it. The lines may be in any order, and may be repeated.
  *
- * <p>Keys are numbered from 0, by the position of their first change in the file. A plan needs
+ * <p>Keys are numbered from 0, by the version of their first change and then by name. A plan needs
  * about 60 bytes of heap and a copy of the key for each line. Not thread-safe.
  */
 final class UndoPlan {
   /** The expected version of a key that was also changed between two of its lines. */
   static final long NO_VERSION = -1;
+
+  /** An upper bound on the encoding of a key's conditions and operations, besides their data. */
+  private static final int FRAMING_BYTES = 80;
 
   /** The part of a line that stays on the heap. A length is -1 if the key does not exist. */
   private static final class Change {
@@ -38,7 +42,7 @@ final class UndoPlan {
     boolean hasPrevious;
 
     long offset;
-    int key;
+    int key = -1;
 
     Change(ChangeLine line, long offset) {
       this.name = line.key();
@@ -51,10 +55,6 @@ final class UndoPlan {
       this.hasPrevious = line.previousChecksum() == ChangeLine.NO_CHECKSUM;
       this.offset = offset;
     }
-
-    long resultingVersion() {
-      return valueBytes < 0 ? 0 : version;
-    }
   }
 
   private final EarlierValues values;
@@ -63,14 +63,9 @@ final class UndoPlan {
   private final List<Change> changes = new ArrayList<>();
 
   private final List<Change> firsts = new ArrayList<>();
-  private Change[] lasts = {};
-  private boolean[] lacksLine = {};
+  private final Change[] lasts;
+  private final boolean[] lacksLine;
   private String epoch = "";
-  private boolean hasCompactLine;
-
-  private UndoPlan(EarlierValues values) {
-    this.values = values;
-  }
 
   /**
    * Reads and validates the whole file, which is not needed afterwards.
@@ -78,19 +73,33 @@ final class UndoPlan {
    * @param values must stay open while the plan is used
    * @throws BadFileException if a line is invalid, or the lines have different epochs
    */
-  static UndoPlan of(Reader file, EarlierValues values, Progress progress) throws IOException {
-    UndoPlan plan = new UndoPlan(values);
-    ChangeLine.read(
-        file,
-        line -> {
-          plan.add(line);
-          progress.add(1);
+  UndoPlan(Reader file, EarlierValues values, Progress progress) throws IOException {
+    this.values = values;
+    ChangeLine.read(file, line -> add(line, progress));
+    Comparator<Change> byVersion = Comparator.comparingLong(change -> change.version);
+    Comparator<Change> byName = (one, other) -> Arrays.compareUnsigned(one.name, other.name);
+    changes.sort(byName.thenComparing(byVersion));
+    forEachRun(
+        byName,
+        run -> {
+          // The progress key of a finished undo must not return.
+          if (run.get(run.size() - 1).valueBytes >= 0 || !UndoRecord.isKey(run.get(0).name)) {
+            firsts.add(run.get(0));
+          }
         });
-    plan.numberKeys();
-    return plan;
+    firsts.sort(byVersion);
+    for (int key = 0; key < keys(); key++) {
+      firsts.get(key).key = key;
+    }
+    lasts = firsts.toArray(Change[]::new);
+    lacksLine = new boolean[keys()];
+    forEachRun(byName, this::chain);
+    changes.removeIf(change -> change.key < 0);
+    changes.sort(byVersion);
   }
 
-  private void add(ChangeLine line) {
+  private void add(ChangeLine line, Progress progress) {
+    progress.add(1);
     long number = line.previous().line();
     epoch = changes.isEmpty() ? line.epoch() : epoch;
     if (!line.epoch().equals(epoch)) {
@@ -98,52 +107,34 @@ final class UndoPlan {
           number,
           "the epoch is %.40s, but that of the first line is %.40s".formatted(line.epoch(), epoch));
     }
-    hasCompactLine |= line.previousChecksum() != ChangeLine.NO_CHECKSUM;
     Header header =
         new Header(number, line.previousVersion(), line.expiryMillis(), line.previousChecksum());
     changes.add(new Change(line, values.add(header, line.previous().value())));
   }
 
-  private void numberKeys() {
-    Comparator<Change> byVersion = Comparator.comparingLong(change -> change.version);
-    Comparator<Change> byName = (one, other) -> Arrays.compareUnsigned(one.name, other.name);
-    BiPredicate<Change, Change> sameKey = (one, other) -> Arrays.equals(one.name, other.name);
-    changes.sort(byName.thenComparing(byVersion));
-    forEachRun(sameKey, run -> firsts.add(run.get(0)));
-    firsts.sort(Comparator.comparingLong(change -> change.offset));
-    for (int key = 0; key < keys(); key++) {
-      firsts.get(key).key = key;
-    }
-    lasts = new Change[keys()];
-    lacksLine = new boolean[keys()];
-    forEachRun(sameKey, this::chain);
-    changes.sort(byVersion);
-  }
-
-  private void forEachRun(BiPredicate<Change, Change> isSame, Consumer<List<Change>> runs) {
+  private void forEachRun(Comparator<Change> order, Consumer<List<Change>> runs) {
     int start = 0;
     for (int i = 1; i <= changes.size(); i++) {
-      if (i == changes.size() || !isSame.test(changes.get(start), changes.get(i))) {
+      if (i == changes.size() || order.compare(changes.get(start), changes.get(i)) != 0) {
         runs.accept(changes.subList(start, i));
         start = i;
       }
     }
   }
 
+  /** Gives the number of a key to its later changes, except for repeated lines. */
   private void chain(List<Change> ofKey) {
-    Change last = ofKey.get(0);
-    int key = last.key;
+    int key = ofKey.get(0).key;
     for (Change next : ofKey) {
-      next.key = key;
-      if (next.version != last.version) {
-        lacksLine[key] |= values.header(next.offset).version() != last.resultingVersion();
+      if (key >= 0 && next.version != lasts[key].version) {
+        next.key = key;
+        lacksLine[key] |= values.header(next.offset).version() != expectedVersion(key);
         if (lacksEarlierValue(key) && next.hasPrevious && !lacksLine[key]) {
           takeEarlierValue(key, values.value(next.offset, Math.max(0, next.previousBytes)));
         }
-        last = next;
+        lasts[key] = next;
       }
     }
-    lasts[key] = last;
   }
 
   /** Returns the epoch of the lines; empty if there are none. */
@@ -151,9 +142,15 @@ final class UndoPlan {
     return epoch;
   }
 
-  /** Returns whether a line has only the appended bytes, which release 0.8.0 cannot read. */
-  boolean hasCompactLine() {
-    return hasCompactLine;
+  /** Returns a hash of the epoch, of the keys in this order, and of their versions. */
+  long hash(int[] order) {
+    long hash = epoch.hashCode();
+    for (int key : order) {
+      ByteBuffer input = ByteBuffer.allocate(name(key).length + 2 * Long.BYTES).put(name(key));
+      input.putLong(firsts.get(key).version).putLong(lasts[key].version);
+      hash = 31 * hash + Fingerprint.of(input.flip());
+    }
+    return hash;
   }
 
   int keys() {
@@ -166,7 +163,7 @@ final class UndoPlan {
    */
   void forEachTransaction(ObjLongConsumer<int[]> transactions) {
     forEachRun(
-        (one, other) -> one.version == other.version,
+        Comparator.comparingLong(change -> change.version),
         run -> {
           if (run.size() > 1 && !run.get(0).isExpiry) {
             int[] keys = run.stream().mapToInt(change -> change.key).toArray();
@@ -181,7 +178,8 @@ final class UndoPlan {
 
   /** Returns the version that the last change left, 0 for a deletion, or {@link #NO_VERSION}. */
   long expectedVersion(int key) {
-    return lacksLine[key] ? NO_VERSION : lasts[key].resultingVersion();
+    long version = lastBytes(key) < 0 ? 0 : lasts[key].version;
+    return lacksLine[key] ? NO_VERSION : version;
   }
 
   /** Returns whether the key existed before its first change. */
@@ -197,9 +195,15 @@ final class UndoPlan {
     return firsts.get(key).hadTtl;
   }
 
-  /** Returns whether there is any state of the cluster in which an undo writes the key. */
-  boolean isWritable(int key) {
-    return !wasLeased(key) && !lacksLine[key] && (existed(key) || lastBytes(key) >= 0);
+  /** Returns how many conditions and operations restore a key; 0 if no undo writes it. */
+  int commitParts(int key) {
+    boolean isWritten = !wasLeased(key) && !lacksLine[key] && (existed(key) || lastBytes(key) >= 0);
+    return isWritten ? (hadTtl(key) ? 4 : 3) : 0;
+  }
+
+  /** Returns an upper bound on the size of those conditions and operations. */
+  int commitBytes(int key) {
+    return commitParts(key) > 0 ? 4 * name(key).length + earlierBytes(key) + FRAMING_BYTES : 0;
   }
 
   /** Returns how long the key would still live without its changes; 0 or less if it would not. */
@@ -213,11 +217,6 @@ final class UndoPlan {
   /** Returns the value's length before the first change; -1 for no value. */
   int earlierBytes(int key) {
     return firsts.get(key).previousBytes;
-  }
-
-  /** Returns the value's length after the first change; -1 for no value. */
-  int firstBytes(int key) {
-    return firsts.get(key).valueBytes;
   }
 
   /** Returns the value's length after the last change; -1 for no value. */

@@ -1,74 +1,80 @@
 package io.ratiskv.cli.transfer;
 
 import io.ratiskv.protocol.Limits;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
-import java.util.function.Consumer;
-import java.util.zip.CRC32C;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
 
 /**
- * Divides the keys of an undo into groups and steps.
+ * Orders the keys of an undo, and divides them into <i>steps</i>, which are restored atomically.
+ * Transactions that share keys form one step, as far as that fits in a commit. The steps that free
+ * space come first, so that an undo works in a full store.
  *
- * <p>A <i>group</i> has the keys of one transaction, and of all transactions that are connected to
- * it by shared keys. A <i>step</i> is a part of a group that is restored atomically: the whole
- * group if that fits in one commit. The steps of a group are taken in order.
- *
- * <p>They depend only on the set of lines, and not on the lines' order, the time or the cluster.
- * {@link EarlierUndo} relies on that, so a release that changes them must still recognize these.
+ * <p>The order depends only on the set of lines, because an {@link UndoRecord} is a position in it.
  */
 final class UndoSteps {
-  /** A key takes up to two conditions and two operations. */
-  static final int MAX_COMMIT_KEYS = Limits.MAX_BATCH_OPERATIONS / 4;
+  /** The conditions and operations that a transaction may have at every feature level. */
+  private static final int MAX_PARTS = 1024;
 
-  /** A commit is larger than this only to keep keys together. */
-  static final int USUAL_COMMIT_BYTES = 256 << 10;
+  private static final int MAX_BYTES = Limits.MAX_BATCH_BYTES - Limits.MAX_KEY_BYTES;
 
-  private static final int MAX_COMMIT_BYTES = Limits.MAX_BATCH_BYTES - Limits.MAX_KEY_BYTES;
+  private final int maxParts;
+  private int[] order;
 
-  /** An upper bound on the encoding of a key's conditions and operations, besides their data. */
-  private static final int FRAMING_BYTES = 80;
+  /** A disjoint-set forest of the keys. Each tree is a step, and its root has the step's size. */
+  private final int[] parents;
 
-  /** No round number, so that an application's batch is unlikely to look like a step. */
-  private static final int STEP_KEYS = 251;
-
-  /** The fewer keys a step has, the more easily another writer imitates it. */
-  private static final int FEW_KEYS = 17;
-
-  private final UndoPlan plan;
-
-  /** The next key of each key's group; 0 after the last. */
-  private final int[] next;
-
-  private final boolean[] continuesGroup;
+  private final int[] parts;
+  private final int[] bytes;
 
   UndoSteps(UndoPlan plan) {
-    this.plan = plan;
-    next = new int[plan.keys()];
-    continuesGroup = new boolean[plan.keys()];
-    // A disjoint-set forest, whose roots are the lowest keys of their groups.
-    int[] parents = new int[plan.keys()];
-    Arrays.setAll(parents, key -> key);
-    plan.forEachTransaction(
-        (keys, version) -> {
-          for (int key : keys) {
-            int one = root(parents, keys[0]);
-            int other = root(parents, key);
-            parents[Math.max(one, other)] = Math.min(one, other);
-          }
-        });
-    for (int key = plan.keys() - 1; key > 0; key--) {
-      int root = root(parents, key);
-      if (root != key) {
-        continuesGroup[key] = true;
-        next[key] = next[root];
-        next[root] = key;
-      }
+    parents = IntStream.range(0, plan.keys()).toArray();
+    parts = Arrays.stream(parents).map(plan::commitParts).toArray();
+    bytes = Arrays.stream(parents).map(plan::commitBytes).toArray();
+    maxParts = Arrays.stream(parts).sum() <= MAX_PARTS ? MAX_PARTS : MAX_PARTS - UndoRecord.PARTS;
+    joinTransactions(plan);
+    order = sort(IntStream.range(0, plan.keys()).toArray(), this::root);
+    byte[] ranks = new byte[order.length];
+    for (int start = 0; start < order.length; ) {
+      int[] step = stepAt(start);
+      ranks[root(step[0])] = (byte) growthRank(plan, step);
+      start += step.length;
+    }
+    order = sort(order, key -> ranks[root(key)]);
+  }
+
+  /** Joins widely shared keys last, so that a counter separates no record from its index entry. */
+  private void joinTransactions(UndoPlan plan) {
+    int[] uses = new int[plan.keys()];
+    plan.forEachTransaction((keys, version) -> Arrays.stream(keys).forEach(key -> uses[key]++));
+    for (int maxUses : new int[] {4, 64, Integer.MAX_VALUE}) {
+      plan.forEachTransaction(
+          (all, version) -> {
+            int[] keys = Arrays.stream(all).filter(key -> uses[key] <= maxUses).toArray();
+            long commitParts = Arrays.stream(keys).mapToLong(plan::commitParts).sum();
+            if (fits(commitParts, Arrays.stream(keys).mapToLong(plan::commitBytes).sum())) {
+              int[] sorted = sort(keys, key -> uses[key]);
+              Arrays.stream(sorted).forEach(key -> join(root(sorted[0]), root(key)));
+            }
+          });
     }
   }
 
-  private static int root(int[] parents, int key) {
+  /** Returns whether a commit can have this size, besides the record. Any one key fits. */
+  boolean fits(long commitParts, long commitBytes) {
+    return commitParts <= maxParts && commitBytes <= MAX_BYTES;
+  }
+
+  private void join(int one, int other) {
+    if (one != other && fits((long) parts[one] + parts[other], (long) bytes[one] + bytes[other])) {
+      parents[other] = one;
+      parts[one] += parts[other];
+      bytes[one] += bytes[other];
+    }
+  }
+
+  private int root(int key) {
     int at = key;
     while (parents[at] != at) {
       parents[at] = parents[parents[at]];
@@ -77,90 +83,46 @@ final class UndoSteps {
     return at;
   }
 
-  /** Passes on the keys of each group. */
-  void forEachGroup(Consumer<int[]> groups) {
-    for (int first = 0; first < next.length; first++) {
-      if (!continuesGroup[first]) {
-        int size = 1;
-        for (int key = next[first]; key != 0; key = next[key]) {
-          size++;
-        }
-        int[] group = new int[size];
-        group[0] = first;
-        for (int i = 1; i < size; i++) {
-          group[i] = next[group[i - 1]];
-        }
-        groups.accept(group);
-      }
-    }
-  }
-
-  /** Returns the steps of a group in order. They leave out the keys that no undo writes. */
-  List<int[]> of(int[] group) {
-    int[] keys = Arrays.stream(group).filter(plan::isWritable).toArray();
-    if (restFits(keys, 0)) {
-      return List.of(keys);
-    }
-    Comparator<Integer> order =
-        Comparator.comparingInt(this::growthRank)
-            .thenComparingLong(this::scattering)
-            .thenComparing(plan::name, Arrays::compareUnsigned);
-    keys = Arrays.stream(keys).boxed().sorted(order).mapToInt(key -> key).toArray();
-    List<int[]> steps = new ArrayList<>();
-    for (int start = 0; start < keys.length; ) {
-      int end = restFits(keys, start) ? keys.length : endOfStep(keys, start);
-      steps.add(Arrays.copyOfRange(keys, start, end));
-      start = end;
-    }
-    return steps;
-  }
-
-  private boolean restFits(int[] keys, int start) {
-    if (keys.length - start > MAX_COMMIT_KEYS) {
-      return false;
-    }
-    long bytes = 0;
-    for (int i = start; i < keys.length; i++) {
-      bytes += commitBytes(keys[i]);
-    }
-    return bytes <= MAX_COMMIT_BYTES;
-  }
-
-  private int endOfStep(int[] keys, int start) {
-    int end = start;
-    long bytes = 0;
-    while (end < keys.length
-        && end - start < (bytes < USUAL_COMMIT_BYTES ? STEP_KEYS : FEW_KEYS)
-        && bytes + commitBytes(keys[end]) <= MAX_COMMIT_BYTES) {
-      bytes += commitBytes(keys[end++]);
-    }
-    return end;
-  }
-
-  /** Returns an upper bound on what a key adds to a commit. Any one key fits in a commit. */
-  long commitBytes(int key) {
-    return 4L * plan.name(key).length + plan.earlierBytes(key) + FRAMING_BYTES;
-  }
-
   /**
-   * Puts the keys that free space before those that need it. Between them are those for which that
-   * depends on the present value's TTL, which a line does not show.
+   * Returns a lower rank for a step that is more certain to need no space. The lines do not show
+   * whether a present value has a TTL, an earlier TTL has run out, or a key will be skipped.
    */
-  private int growthRank(int key) {
-    long restored = plan.dataBytes(key, plan.earlierBytes(key), plan.hadTtl(key));
-    if (restored <= plan.dataBytes(key, plan.lastBytes(key), false)) {
-      return 0;
+  private static int growthRank(UndoPlan plan, int[] step) {
+    boolean noneGrows = true;
+    long most = 0;
+    long likely = 0;
+    long least = 0;
+    for (int key : Arrays.stream(step).filter(each -> plan.commitParts(each) > 0).toArray()) {
+      long restored = plan.dataBytes(key, plan.earlierBytes(key), plan.hadTtl(key));
+      long growth = restored - plan.dataBytes(key, plan.lastBytes(key), false);
+      noneGrows &= growth <= 0;
+      most += growth;
+      likely += restored - plan.dataBytes(key, plan.lastBytes(key), plan.hadTtl(key));
+      least += (plan.hadTtl(key) ? 0 : restored) - plan.dataBytes(key, plan.lastBytes(key), true);
     }
-    return restored <= plan.dataBytes(key, plan.lastBytes(key), true) ? 1 : 2;
+    return List.of(noneGrows && most < 0, most <= 0, likely <= 0, least < 0, true).indexOf(true);
   }
 
-  /** A deletion leaves no version, so created keys go in an order that no consumer follows. */
-  private long scattering(int key) {
-    if (plan.existed(key)) {
-      return Long.MAX_VALUE;
+  /** Sorts the keys by a number, and keeps the order of equal ones. */
+  private static int[] sort(int[] keys, IntUnaryOperator number) {
+    return IntStream.range(0, keys.length)
+        .mapToLong(i -> ((long) number.applyAsInt(keys[i]) << 32) | i)
+        .sorted()
+        .mapToInt(both -> keys[(int) both])
+        .toArray();
+  }
+
+  /** Returns the keys from one position to before another. */
+  IntStream keys(int start, int end) {
+    return Arrays.stream(order, start, end);
+  }
+
+  /** Returns the keys of the step that starts at a position. */
+  int[] stepAt(int start) {
+    int end = start + 1;
+    while (end < order.length && root(order[end]) == root(order[start])) {
+      end++;
     }
-    CRC32C hash = new CRC32C();
-    hash.update(plan.name(key));
-    return hash.getValue();
+    return Arrays.copyOfRange(order, start, end);
   }
 }

@@ -1,6 +1,7 @@
 package io.ratiskv.cli.transfer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.cli.Run;
 import io.ratiskv.cli.connection.LeaderCalls;
@@ -9,14 +10,20 @@ import io.ratiskv.cli.server.LocalServers;
 import io.ratiskv.client.GetResult;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvClientBuilder;
+import io.ratiskv.client.Tls;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.monitor.Json;
+import io.ratiskv.service.security.SecurityConfig;
+import io.ratiskv.service.security.TlsFiles;
 import java.io.IOException;
 import java.io.StringReader;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,6 +33,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CancellationException;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A server with a small data limit, the history lines of its bad writes, and their undo. */
 final class Damage implements AutoCloseable {
@@ -37,11 +45,38 @@ final class Damage implements AutoCloseable {
   final KvClient kv;
   final List<String> lines = new ArrayList<>();
 
+  private final Path home;
   private final LocalServers server;
   private final String endpoint;
   private final String epoch;
+  private final @Nullable Tls ofUndo;
+  private final Map<String, String> environment = new TreeMap<>();
 
+  /** Starts a server without access rules. The directory is also the undo's home directory. */
   Damage(Path directory) {
+    this(directory, SecurityConfig.NONE, null, null);
+  }
+
+  /** Starts a server on which the undo may use only the keys that start with {@code jobs/}. */
+  static Damage withRestrictedCaller(Path directory) throws IOException {
+    Run.kv("certificate", "--folder=" + directory, "peer", "n1", "127.0.0.1");
+    Run.kv("certificate", "--folder=" + directory, "client", "all");
+    Run.kv("certificate", "--folder=" + directory, "client", "jobs");
+    Path ca = directory.resolve("ca.crt");
+    TlsFiles files =
+        new TlsFiles(directory.resolve("peer-n1.crt"), directory.resolve("peer-n1.key"), ca);
+    Path rules = directory.resolve("rules");
+    Files.writeString(rules, "client/all read,write *\nclient/jobs read,write jobs/\n");
+    return new Damage(
+        directory,
+        new SecurityConfig(files, files, rules, false, SecurityConfig.NONE.limits()),
+        Tls.of(ca, directory.resolve("client-all.crt"), directory.resolve("client-all.key")),
+        Tls.of(ca, directory.resolve("client-jobs.crt"), directory.resolve("client-jobs.key")));
+  }
+
+  private Damage(
+      Path directory, SecurityConfig security, @Nullable Tls ofTest, @Nullable Tls ofUndo) {
+    home = directory;
     List<Integer> ports = FreePorts.next(2);
     Member member =
         new Member(
@@ -50,14 +85,36 @@ final class Damage implements AutoCloseable {
             new Member.Endpoint("127.0.0.1", ports.get(1)));
     ServerConfig config =
         ServerConfig.builder("test", "n1", List.of(member), directory.resolve("n1"))
+            .security(security)
             .limits(ServiceLimits.DEFAULT.withDataBytes(MAX_DATA_BYTES))
             .build();
     server = LocalServers.start(Shell.ofProcess(), List.of(config));
     endpoint = member.client().toString();
-    kv = KvClient.builder().endpoints(endpoint).build();
+    kv = connect(ofTest);
+    this.ofUndo = ofUndo;
+    environment.putAll(Map.of("KV_ENDPOINTS", endpoint, "HOME", home.toString()));
+    if (ofUndo != null) {
+      environment.put("KV_TLS_CA", ofUndo.authorities().get(0).toString());
+      environment.put("KV_TLS_CERT", String.valueOf(ofUndo.certificate()));
+      environment.put("KV_TLS_KEY", String.valueOf(ofUndo.key()));
+    }
     reset();
-    try (LeaderCalls leader = new LeaderCalls(List.of(endpoint), Duration.ofMinutes(1), null)) {
+    try (LeaderCalls leader = new LeaderCalls(List.of(endpoint), Duration.ofMinutes(1), ofTest)) {
       epoch = Long.toUnsignedString(leader.call((admin, at) -> admin.status(at)).epoch());
+    }
+  }
+
+  private KvClient connect(@Nullable Tls tls) {
+    KvClientBuilder builder = KvClient.builder().endpoints(endpoint);
+    return (tls == null ? builder : builder.tls(tls)).build();
+  }
+
+  /** Returns the files in which undos have recorded their progress. */
+  List<Path> localRecords() {
+    try (Stream<Path> files = Files.list(home)) {
+      return files.filter(file -> file.toString().contains(".kv_undo_")).toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -121,7 +178,7 @@ final class Damage implements AutoCloseable {
   /** Runs the command. */
   Run undo(String... options) {
     return Run.kv(
-        Map.of("KV_ENDPOINTS", endpoint),
+        environment,
         String.join("\n", lines).getBytes(UTF_8),
         Stream.concat(Stream.of("undo"), Stream.of(options)).toArray(String[]::new));
   }
@@ -133,26 +190,36 @@ final class Damage implements AutoCloseable {
    */
   boolean undoWhile(boolean skipsChanged, IntPredicate continues) throws IOException {
     StringReader file = new StringReader(String.join("\n", lines));
-    try (EarlierValues values = new EarlierValues()) {
-      UndoPlan plan = UndoPlan.of(file, values, new Progress(Shell.ofProcess(), keys -> ""));
+    try (EarlierValues values = new EarlierValues();
+        KvClient caller = connect(ofUndo)) {
+      Shell shell = new Shell(System.in, System.out, System.err, environment, false, false, "kv");
+      UndoPlan plan = new UndoPlan(file, values, new Progress(shell, keys -> ""));
       UndoSteps steps = new UndoSteps(plan);
-      KeyStates states = KeyStates.read(kv, plan, keys -> {});
-      EarlierUndo.markOtherWriters(plan, steps, states);
-      stopUnless((skipsChanged || states.countChanged() == 0) && continues.test(0));
-      int[] commits = {0};
-      new UndoPass(
-              kv,
-              Duration.ofSeconds(30),
-              plan,
-              steps,
-              states,
-              keys -> stopUnless(continues.test(++commits[0])),
-              key -> stopUnless(skipsChanged))
-          .run();
+      KeyStates states = new KeyStates(caller, plan);
+      try (UndoRecord record = new UndoRecord(shell, caller, plan, steps)) {
+        boolean isUnchanged = states.check(steps, record, keys -> {});
+        stopUnless((skipsChanged || isUnchanged) && continues.test(0));
+        int[] commits = {0};
+        new UndoPass(
+                Duration.ofSeconds(30),
+                plan,
+                steps,
+                states,
+                record,
+                keys -> stopUnless(keys == 0 || continues.test(++commits[0])),
+                key -> stopUnless(skipsChanged))
+            .run();
+        record.remove();
+      }
       return true;
     } catch (CancellationException e) {
       return false;
     }
+  }
+
+  /** Runs an undo, and stops it after this many commits. */
+  void interruptUndo(int lastCommit) throws IOException {
+    assertThat(undoWhile(false, commits -> commits < lastCommit)).isFalse();
   }
 
   private static void stopUnless(boolean continues) {

@@ -129,7 +129,7 @@ class UndoPassTest {
   }
 
   @Test
-  void transactionsBelongTogetherEvenIfTheKeyThatTheyShareIsGone() {
+  void aKeyThatItsLinesCreatedAndDeletedDoesNotCountAsChanged() {
     damage.good(Map.of("anna", "100", "ben", "100"));
     damage.bad(Map.of("anna", "90", "payment", "10"));
     damage.bad(Map.of("payment", NONE, "ben", "110"));
@@ -144,43 +144,57 @@ class UndoPassTest {
   void aConsumerOfALargeTransactionsJobsIsNotTakenForAnUndo() {
     damage.bad(keys("jobs/", 0, 600, "x"));
 
-    for (int consumed : new int[] {1, 250, 251, 256, 500, 502, 599}) {
+    for (int consumed : new int[] {1, 340, 599}) {
       damage.good(keys("jobs/", 0, consumed, NONE));
       assertRefused("jobs/");
     }
   }
 
   @Test
-  void aRoundNumberOfPaymentsThatWereAllConsumedIsNotRefunded() {
-    damage.good(Map.of("wallet", "500"));
-    Map<String, String> payments = keys("payments/", 0, 500, "1");
-    payments.put("wallet", "0");
-    damage.bad(payments);
-    damage.good(keys("payments/", 0, 500, NONE));
+  void aDepositAfterATransferOfPlainCallsBlocksTheUndo() {
+    damage.good(Map.of("anna", "100", "ben", "100"));
+    damage.bad(Map.of("anna", "90"));
+    damage.bad(Map.of("ben", "110"));
+    damage.kv.increment("anna", 10);
 
-    assertRefused("payments/");
+    assertRefused("anna");
   }
 
   @Test
-  void separateDepositsToAllKeysOfACommitAreNotTakenForAnUndo() {
-    damage.good(keys("accounts/", 0, 300, "20"));
-    damage.bad(keys("accounts/", 0, 300, "10"));
-
-    for (int i = 0; i < 250; i += 50) {
-      damage.good(keys("accounts/", i, i + 50, "20"));
+  void aSharedCounterSeparatesNoRecordFromItsIndexEntry() {
+    damage.good(keys("users/", 0, 200, "good"));
+    damage.good(keys("names/", 0, 200, "good"));
+    for (int i = 1000; i < 1200; i++) {
+      damage.bad(Map.of("count", "" + i, "users/" + i, "bad", "audit/" + i, "bad"));
     }
-    assertRefused("accounts/1000");
-    damage.good(keys("accounts/", 250, 251, "20"));
-    assertRefused("accounts/1000");
+    for (int i = 1000; i < 1200; i++) {
+      damage.bad(Map.of("count", "" + i, "users/" + i, NONE, "names/" + i, NONE));
+    }
+
+    assertThat(damage.undo().out()).isEqualTo("601 keys restored\n");
+
+    for (int i = 1000; i < 1200; i++) {
+      assertThat(damage.kv.get("users/" + i).version())
+          .isEqualTo(damage.kv.get("names/" + i).version());
+    }
   }
 
   @Test
-  void aLargeValueThatIsPutBackIsNotTakenForAnUndo() {
-    damage.good(keys("pages/", 0, 2, "a".repeat(200_000)));
-    damage.bad(keys("pages/", 0, 2, "b".repeat(200_000)));
-    damage.good(keys("pages/", 0, 1, "a".repeat(200_000)));
+  void aTransactionOfEightThousandKeysIsUndoneAcrossAnInterruption() throws IOException {
+    for (int i = 0; i < 8192; i += 1024) {
+      damage.good(keys("a/", i, i + 1024, "good"));
+    }
+    Map<String, String> before = damage.contents();
+    long version = 0;
+    for (int i = 0; i < 8192; i += 1024) {
+      version = damage.bad(keys("a/", i, i + 1024, NONE));
+    }
+    String shared = "\"version\":" + version;
+    damage.lines.replaceAll(line -> line.replaceFirst("\"version\":\\d+", shared));
+    damage.interruptUndo(3);
 
-    assertRefused("pages/1000");
+    assertThat(damage.undo().exitCode()).isZero();
+    assertThat(damage.contents()).isEqualTo(before);
   }
 
   @Test
@@ -221,11 +235,11 @@ class UndoPassTest {
   @Test
   void theLargestStepOfKeysWithTtlsFitsInOneCommit() throws IOException {
     Transaction fill = new Transaction();
-    keys("k".repeat(996), 0, UndoSteps.MAX_COMMIT_KEYS, "v".repeat(256))
+    keys("k".repeat(996), 0, 256, "v".repeat(256))
         .forEach((key, value) -> fill.put(key, value, Expiry.after(Duration.ofDays(9999))));
     damage.kv.commit(fill);
     Map<String, String> before = damage.contents();
-    damage.bad(keys("k".repeat(996), 0, UndoSteps.MAX_COMMIT_KEYS, "bad"));
+    damage.bad(keys("k".repeat(996), 0, 256, "bad"));
 
     assertThat(damage.undoWhile(false, commits -> commits <= 1)).isTrue();
 
@@ -259,27 +273,14 @@ class UndoPassTest {
   }
 
   @Test
-  void anUndoThatAnOlderReleaseBeganInTheOrderOfTheFileIsFinished() throws IOException {
-    damage.good(keys("a/", 0, 1000, "good"));
-    Map<String, String> before = damage.contents();
-    damage.bad(keys("a/", 0, 249, "bad"));
-    damage.bad(keys("a/", 249, 1000, "bad"));
-    damage.good(keys("a/", 0, 250, "good"));
-
-    assertThat(undoCommitByCommit(() -> {})).isGreaterThan(2);
-
-    assertThat(damage.contents()).isEqualTo(before);
-  }
-
-  @Test
   void aDepositAfterAnInterruptionBlocksTheRestOfTheUndo() throws IOException {
     damage.good(keys("a/", 0, 600, "20"));
     damage.bad(keys("a/", 0, 600, "10"));
     assertThat(damage.undoWhile(false, commits -> commits == 0)).isFalse();
 
-    damage.kv.increment("a/1251", 10);
+    damage.kv.increment("a/1340", 10);
 
-    assertRefused("a/1251");
-    assertThat(damage.undo().out()).endsWith("251 already as before, 1 changed since\n");
+    assertRefused("a/1340");
+    assertThat(damage.undo().out()).endsWith("340 handled by an earlier run, 1 changed since\n");
   }
 }

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Mixes good and bad transactions on a ledger and a queue of payments, and undoes the bad ones. All
+ * Mixes good and bad writes on a ledger and a queue of payments, and undoes the bad ones. All
  * amounts are equal, so that good writes often put a key back by chance.
  */
 @Slow
@@ -50,8 +50,11 @@ class UndoPropertyTest {
     private final Random random;
     private final int accounts;
 
-    /** Whether a bad transaction can exceed one commit of an undo. */
+    /** Whether the damage has over a thousand keys, so that an undo needs several commits. */
     private final boolean isLarge;
+
+    private final boolean hasPlainCalls;
+    private final boolean hasCounter;
 
     /** What each key must hold after a completed undo. */
     private final Map<String, String> expected = new HashMap<>();
@@ -68,6 +71,8 @@ class UndoPropertyTest {
       this.damage = damage;
       this.random = random;
       isLarge = random.nextInt(4) == 0;
+      hasPlainCalls = random.nextBoolean();
+      hasCounter = random.nextBoolean();
       accounts = isLarge ? 1000 : 3 + random.nextInt(10);
     }
 
@@ -75,23 +80,29 @@ class UndoPropertyTest {
     boolean run() throws IOException {
       damage.reset();
       expected.putAll(keys("accounts/", 0, accounts, "100"));
-      expected.putAll(keys("queue/old/", 0, 2, "" + AMOUNT));
       damage.good(expected);
+      Map<String, String> queue = keys("queue/0/", 0, isLarge ? 500 : 2, "" + AMOUNT);
+      damage.good(queue);
+      expected.putAll(queue);
       sum = sumOf(expected);
-      for (int i = random.nextInt(3); i >= 0; i--) {
+      for (int i = random.nextInt(3); i >= 0 || (isLarge && damaged.size() <= 1000); i--) {
         write(true);
-        maybeWriteGood(2);
+        maybeWriteGood(isLarge ? 40 : 2);
       }
       for (int i = random.nextInt(4); i > 0; i--) {
         Collections.shuffle(damage.lines, random);
-        int lastCommit = random.nextInt(3);
+        int lastCommit = random.nextInt(isLarge ? 5 : 3);
         if (damage.undoWhile(
             false,
             commits -> {
-              maybeWriteGood(4);
+              maybeWriteGood(isLarge ? 12 : 4);
               return commits < lastCommit;
             })) {
           assertRepaired();
+          return true;
+        }
+        if (isLarge) {
+          consumeRestoredPayments();
         }
       }
       Map<String, String> before = damage.contents();
@@ -104,6 +115,19 @@ class UndoPropertyTest {
       assertThat(contested).as("the reasons for %s", undo.out()).isNotEmpty();
       assertThat(damage.contents()).isEqualTo(before);
       return false;
+    }
+
+    /** Leaves those payments exactly as the bad writes did, so only the record protects them. */
+    private void consumeRestoredPayments() {
+      Map<String, String> writes = new HashMap<>();
+      for (String key : damage.contents().keySet()) {
+        if (key.startsWith("queue/0/") && damaged.contains(key)) {
+          writes.put(key, NONE);
+          sum -= AMOUNT;
+        }
+      }
+      damage.good(writes);
+      expected.putAll(writes);
     }
 
     private void assertRepaired() {
@@ -128,7 +152,8 @@ class UndoPropertyTest {
       List<String> queue = now.keySet().stream().filter(key -> key.startsWith("queue/")).toList();
       Map<String, String> writes = new HashMap<>();
       int consumed = 0;
-      for (int i = isBad && isLarge ? random.nextInt(400) : 0; i >= 0; i--) {
+      int more = isBad && isLarge ? random.nextInt(random.nextBoolean() ? 400 : 20) : 0;
+      for (int i = more; i >= 0; i--) {
         int kind = random.nextInt(isBad ? 3 : 6);
         if (kind == 0 && consumed < queue.size()) {
           writes.put(queue.get(consumed++), NONE);
@@ -146,7 +171,14 @@ class UndoPropertyTest {
         }
       }
       if (isBad) {
-        damage.bad(writes);
+        if (hasCounter) {
+          writes.put("counter", "" + damage.lines.size());
+        }
+        if (hasPlainCalls && more < 20) {
+          writes.forEach((key, value) -> damage.bad(Map.of(key, value)));
+        } else {
+          damage.bad(writes);
+        }
         damaged.addAll(writes.keySet());
         writes.keySet().retainAll(contested);
       } else {

@@ -1,0 +1,109 @@
+package io.ratiskv.cli.transfer;
+
+import static io.ratiskv.cli.transfer.Damage.NONE;
+import static io.ratiskv.cli.transfer.Damage.keys;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
+
+import io.ratiskv.cli.Run;
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.RequestId;
+import io.ratiskv.testing.Slow;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Resumes the undo of a thousand deleted jobs for a caller who may use no other key. */
+@Slow
+class UndoFileTest {
+  private static final Map<String, String> JOBS = keys("jobs/", 0, 1000, "job");
+
+  private static Damage damage;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) throws IOException {
+    damage = Damage.withRestrictedCaller(directory);
+  }
+
+  @AfterAll
+  static void stop() {
+    damage.close();
+  }
+
+  @BeforeEach
+  void deleteJobs() {
+    damage.reset();
+    damage.good(JOBS);
+    damage.bad(keys("jobs/", 0, 1000, NONE));
+  }
+
+  private static void consumeJobs() {
+    damage.kv.deleteRange(KeyRange.prefix("jobs/"));
+  }
+
+  /** Leaves the file as it is while the second commit is in flight, with an edited request ID. */
+  private static void crashInSecondCommit(UnaryOperator<RequestId> edit) throws IOException {
+    List<String> contents = new ArrayList<>();
+    damage.undoWhile(
+        false,
+        commits -> {
+          damage.localRecords().forEach(file -> contents.add(contentOf(file.toFile())));
+          return commits < 2;
+        });
+    String line = contents.get(1).strip();
+    String id = line.substring(line.lastIndexOf(',') + 1);
+    Files.writeString(
+        damage.localRecords().get(0), line.replace(id, edit.apply(RequestId.parse(id)).toString()));
+  }
+
+  private static void assertFinishesFrom(int job) {
+    consumeJobs();
+    Run run = damage.undo();
+    assertThat(run.exitCode()).as(run.err()).isZero();
+    assertThat(damage.contents()).isEqualTo(keys("jobs/", job, 1000, "job"));
+    assertThat(damage.localRecords()).isEmpty();
+  }
+
+  @Test
+  void anUndoThatStoppedBetweenCommitsRestoresNoConsumedJobAgain() throws IOException {
+    damage.interruptUndo(1);
+
+    assertFinishesFrom(340);
+  }
+
+  @Test
+  void aCommitWhoseReplyWasLostIsNotRepeated() throws IOException {
+    crashInSecondCommit(id -> id);
+    assertThat(damage.undo("--dry-run").out()).startsWith("320 keys would be restored");
+
+    assertFinishesFrom(680);
+  }
+
+  @Test
+  void aCommitThatWasNeverSentIsRepeated() throws IOException {
+    crashInSecondCommit(id -> new RequestId(id.epoch(), id.session(), id.sequence() + 1, 0));
+
+    assertFinishesFrom(340);
+  }
+
+  @Test
+  void theKeysOfACommitThatTheServersHaveForgottenCountAsChanged() throws IOException {
+    crashInSecondCommit(id -> new RequestId(id.epoch(), id.session() + 1000, id.sequence(), 0));
+
+    Run refused = damage.undo();
+    assertThat(refused.exitCode()).isEqualTo(9);
+    assertThat(refused.err()).contains("is lost", "--skip-changed");
+    assertThat(damage.undo("--skip-changed").out()).endsWith("340 changed since\n");
+    assertThat(damage.contents()).isEqualTo(JOBS);
+    assertThat(damage.localRecords()).isEmpty();
+  }
+}

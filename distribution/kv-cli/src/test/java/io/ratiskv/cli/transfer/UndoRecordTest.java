@@ -1,0 +1,181 @@
+package io.ratiskv.cli.transfer;
+
+import static io.ratiskv.cli.transfer.Damage.NONE;
+import static io.ratiskv.cli.transfer.Damage.keys;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.cli.Run;
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.LimitExceededException;
+import io.ratiskv.testing.Slow;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Interrupts and resumes the undo of a thousand deleted jobs, which has 340 in each commit. */
+@Slow
+class UndoRecordTest {
+  private static final Map<String, String> JOBS = keys("jobs/", 0, 1000, "job");
+
+  private static Damage damage;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) {
+    damage = new Damage(directory);
+  }
+
+  @AfterAll
+  static void stop() {
+    damage.close();
+  }
+
+  @BeforeEach
+  void deleteJobs() {
+    damage.reset();
+    damage.good(JOBS);
+    damage.bad(keys("jobs/", 0, 1000, NONE));
+  }
+
+  private static void consumeJobs() {
+    damage.kv.deleteRange(KeyRange.prefix("jobs/"));
+  }
+
+  private static String progressKey() {
+    return damage.contents().keySet().stream()
+        .filter(key -> key.matches("ratiskv/undo/[0-9a-f]{16}"))
+        .findAny()
+        .orElseThrow();
+  }
+
+  /** Writes other keys until not one more byte fits. */
+  private static void fillStore() {
+    for (int i = 0; i < 3; i++) {
+      damage.kv.put("other/" + i, "x".repeat(1 << 20));
+    }
+    for (int bytes = 1 << 19; bytes > 0; bytes /= 2) {
+      try {
+        damage.kv.append("other/rest", "x".repeat(bytes));
+      } catch (LimitExceededException e) {
+        assertThat(e).hasMessageContaining("max-data");
+      }
+    }
+  }
+
+  @Test
+  void aResumedUndoRestoresNoConsumedJobAgainHoweverItsLinesAreOrdered() throws IOException {
+    damage.interruptUndo(1);
+    consumeJobs();
+    Collections.reverse(damage.lines);
+    damage.lines.add(damage.lines.get(0));
+
+    assertThat(damage.localRecords()).isEmpty();
+    assertThat(damage.undo().out()).isEqualTo("660 keys restored, 340 handled by an earlier run\n");
+    assertThat(damage.contents()).isEqualTo(keys("jobs/", 340, 1000, "job"));
+  }
+
+  @Test
+  void theRecordOutlastsTheCommitOfTheLastKeyAndADryRun() throws IOException {
+    damage.interruptUndo(3);
+    consumeJobs();
+
+    assertThat(damage.undo("--dry-run").out()).startsWith("0 keys would be restored");
+    assertThat(damage.contents()).isEqualTo(Map.of(progressKey(), "0000001000 0"));
+    assertThat(damage.undo().exitCode()).isZero();
+    assertThat(damage.contents()).isEmpty();
+  }
+
+  @Test
+  void anUndoOfOneCommitHasNoRecord() throws IOException {
+    damage.lines.subList(340, 1000).clear();
+    damage.interruptUndo(1);
+
+    assertThat(damage.contents()).isEqualTo(keys("jobs/", 0, 340, "job"));
+  }
+
+  @Test
+  void anUndoStopsWhenASecondOneTakesOverEvenIfAllJobsLookUnrestored() {
+    assertThatThrownBy(
+            () ->
+                damage.undoWhile(
+                    true,
+                    commits -> {
+                      if (commits == 1) {
+                        assertThat(damage.undo().exitCode()).isZero();
+                        consumeJobs();
+                      }
+                      return true;
+                    }))
+        .hasMessageContaining("another undo");
+
+    assertThat(damage.contents()).isEmpty();
+  }
+
+  @Test
+  void anUndoThatHasSkippedAKeyNeedsTheFlagToContinue() throws IOException {
+    damage.kv.put("jobs/1000", "job");
+    assertThat(damage.undoWhile(true, commits -> commits == 0)).isFalse();
+
+    Run refused = damage.undo();
+    assertThat(refused.exitCode()).isEqualTo(9);
+    assertThat(refused.err()).contains("has skipped changed keys", "--skip-changed");
+    assertThat(damage.undo("--skip-changed").exitCode()).isZero();
+    assertThat(damage.contents()).isEqualTo(JOBS);
+  }
+
+  @Test
+  void anAbandonedRecordDoesNotAffectTheUndoOfLaterDamageToTheSameKeys() throws IOException {
+    damage.interruptUndo(3);
+    damage.lines.clear();
+    damage.bad(keys("jobs/", 0, 1000, NONE));
+
+    assertThat(damage.undo().out()).isEqualTo("1000 keys restored\n");
+  }
+
+  @Test
+  void aCorruptRecordIsNamedAndWithoutItTheRestoredKeysCountAsChanged() throws IOException {
+    damage.interruptUndo(1);
+    damage.kv.put(progressKey(), "0000001001 0");
+    assertThat(damage.undo().err()).contains("delete " + progressKey(), "Nothing was changed");
+
+    damage.kv.delete(progressKey());
+
+    assertThat(damage.undo().exitCode()).isEqualTo(9);
+    assertThat(damage.undo("--skip-changed").out()).endsWith("restored, 340 changed since\n");
+    assertThat(damage.contents()).isEqualTo(JOBS);
+  }
+
+  @Test
+  void anUndoIsResumedInAStoreThatHasNoSpaceForItsRecord() throws IOException {
+    for (String bad : List.of("bad", NONE)) {
+      damage.reset();
+      damage.good(JOBS);
+      fillStore();
+      damage.bad(keys("jobs/", 0, 1000, bad));
+      damage.interruptUndo(3);
+      assertThat(damage.localRecords()).hasSize(1);
+
+      assertThat(damage.undo().out()).endsWith("1000 handled by an earlier run\n");
+      damage.kv.deleteRange(KeyRange.prefix("other/"));
+      assertThat(damage.contents()).isEqualTo(JOBS);
+      assertThat(damage.localRecords()).isEmpty();
+    }
+  }
+
+  @Test
+  void anUndoThatDoesNotFitKeepsItsRecordInTheStore() throws IOException {
+    damage.interruptUndo(1);
+    fillStore();
+
+    assertThat(damage.undo().err()).contains("Store is full", "Nothing was changed");
+    assertThat(damage.localRecords()).isEmpty();
+    assertThat(damage.kv.get(progressKey()).valueAsString()).isEqualTo("0000000340 0");
+  }
+}
