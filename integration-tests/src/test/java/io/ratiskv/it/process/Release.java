@@ -101,8 +101,16 @@ public enum Release {
 
   /** Returns what {@code kv history --json} printed for the recorded continuous backup. */
   List<String> history(String recording) throws IOException {
-    try (InputStream in =
-        new GZIPInputStream(Files.newInputStream(file(recording + "history.jsonl.gz")))) {
+    return gzippedLines(recording + "history.jsonl.gz");
+  }
+
+  /** Returns what {@code kv history --compact} printed, from release 0.9.0 on. */
+  List<String> compactHistory(String recording) throws IOException {
+    return gzippedLines(recording + "compact.jsonl.gz");
+  }
+
+  private List<String> gzippedLines(String name) throws IOException {
+    try (InputStream in = new GZIPInputStream(Files.newInputStream(file(name)))) {
       return new String(in.readAllBytes(), UTF_8).lines().toList();
     }
   }

@@ -234,6 +234,41 @@ class ReleaseIT {
         .hasSize(1);
   }
 
+  static Stream<Release> withCompactHistories() {
+    return Stream.of(Release.values()).filter(release -> release.compareTo(Release.V0_9_0) >= 0);
+  }
+
+  @ParameterizedTest
+  @MethodSource("withCompactHistories")
+  void theCompactHistoryLinesOfTheReleaseAreStillWrittenAndUndone(Release release)
+      throws IOException {
+    for (String recording : release.recordings()) {
+      Path continuous = folder.resolve(recording + "continuous");
+      release.unpack(recording + "continuous.zip", continuous);
+      List<String> lines = release.compactHistory(recording);
+      assertThat(run("history", continuous.toString(), "--compact"))
+          .filteredOn(line -> line.startsWith("{"))
+          .isEqualTo(lines);
+
+      // Without the first lines, the earlier value can only come from the compact ones.
+      List<String> appends = lines.stream().filter(line -> line.contains("\"appended\"")).toList();
+      Path history = Files.write(folder.resolve("history"), appends);
+      Path data = folder.resolve(recording + "data");
+      release.copyData(recording, data);
+      Member self = member("n1");
+      KvServer server =
+          start(ServerConfig.builder(Release.CLUSTER, "n1", List.of(self), data).build());
+      try (KvClient kv = KvClient.builder().endpoints(self.client().toString()).build()) {
+        run("undo", history.toString(), "--endpoints=" + self.client());
+
+        assertThat(kv.get("snapshot/lines").valueAsString())
+            .isEqualTo("snapshot 1\nsnapshot 2\nsnapshot 3\n");
+      } finally {
+        server.close();
+      }
+    }
+  }
+
   /** Runs today's {@code kv}, checks that it succeeds, and returns its output. */
   private static List<String> run(String... arguments) throws IOException {
     KvProgram.Result result = KvProgram.run(arguments);
