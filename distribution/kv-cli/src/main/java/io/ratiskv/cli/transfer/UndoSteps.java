@@ -22,17 +22,13 @@ final class UndoSteps {
   private final int maxParts;
   private int[] order;
 
-  /** A disjoint-set forest of the keys. Each tree is a step, and its root has the step's size. */
+  /** A disjoint-set forest of the keys. Each tree is a step. */
   private final int[] parents;
-
-  private final int[] parts;
-  private final int[] bytes;
 
   UndoSteps(UndoPlan plan) {
     parents = IntStream.range(0, plan.keys()).toArray();
-    parts = Arrays.stream(parents).map(plan::commitParts).toArray();
-    bytes = Arrays.stream(parents).map(plan::commitBytes).toArray();
-    maxParts = Arrays.stream(parts).sum() <= MAX_PARTS ? MAX_PARTS : MAX_PARTS - UndoRecord.PARTS;
+    int allParts = Arrays.stream(parents).map(plan::commitParts).sum();
+    maxParts = allParts <= MAX_PARTS ? MAX_PARTS : MAX_PARTS - UndoRecord.PARTS;
     joinTransactions(plan);
     order = sort(IntStream.range(0, plan.keys()).toArray(), this::root);
     byte[] ranks = new byte[order.length];
@@ -46,6 +42,8 @@ final class UndoSteps {
 
   /** Joins widely shared keys last, so that a counter separates no record from its index entry. */
   private void joinTransactions(UndoPlan plan) {
+    int[] parts = Arrays.stream(parents).map(plan::commitParts).toArray();
+    int[] bytes = Arrays.stream(parents).map(plan::commitBytes).toArray();
     int[] uses = new int[plan.keys()];
     plan.forEachTransaction((keys, version) -> Arrays.stream(keys).forEach(key -> uses[key]++));
     for (int maxUses : new int[] {4, 64, Integer.MAX_VALUE}) {
@@ -54,8 +52,8 @@ final class UndoSteps {
             int[] keys = Arrays.stream(all).filter(key -> uses[key] <= maxUses).toArray();
             long commitParts = Arrays.stream(keys).mapToLong(plan::commitParts).sum();
             if (fits(commitParts, Arrays.stream(keys).mapToLong(plan::commitBytes).sum())) {
-              int[] sorted = sort(keys, key -> uses[key]);
-              Arrays.stream(sorted).forEach(key -> join(root(sorted[0]), root(key)));
+              int[] sorted = sort(keys, key -> Math.min(uses[key], 64));
+              Arrays.stream(sorted).forEach(key -> join(root(sorted[0]), root(key), parts, bytes));
             }
           });
     }
@@ -66,7 +64,7 @@ final class UndoSteps {
     return commitParts <= maxParts && commitBytes <= MAX_BYTES;
   }
 
-  private void join(int one, int other) {
+  private void join(int one, int other, int[] parts, int[] bytes) {
     if (one != other && fits((long) parts[one] + parts[other], (long) bytes[one] + bytes[other])) {
       parents[other] = one;
       parts[one] += parts[other];
@@ -103,13 +101,14 @@ final class UndoSteps {
     return List.of(noneGrows && most < 0, most <= 0, likely <= 0, least < 0, true).indexOf(true);
   }
 
-  /** Sorts the keys by a number, and keeps the order of equal ones. */
+  /** A stable counting sort by a small number, which needs little heap for millions of keys. */
   private static int[] sort(int[] keys, IntUnaryOperator number) {
-    return IntStream.range(0, keys.length)
-        .mapToLong(i -> ((long) number.applyAsInt(keys[i]) << 32) | i)
-        .sorted()
-        .mapToInt(both -> keys[(int) both])
-        .toArray();
+    int[] starts = new int[Arrays.stream(keys).map(number).max().orElse(0) + 2];
+    Arrays.stream(keys).forEach(key -> starts[number.applyAsInt(key) + 1]++);
+    Arrays.setAll(starts, i -> i == 0 ? 0 : starts[i - 1] + starts[i]);
+    int[] sorted = new int[keys.length];
+    Arrays.stream(keys).forEachOrdered(key -> sorted[starts[number.applyAsInt(key)]++] = key);
+    return sorted;
   }
 
   /** Returns the keys from one position to before another. */
