@@ -55,7 +55,7 @@ public class PageViews {
     GetResult counted = kv.get(position);
     int from = Integer.parseInt(counted.valueAsString("0"));
 
-    // A transaction has at most 1024 parts, so split a long log into several transactions.
+    // A transaction has at most 8192 parts, so split a long log into several transactions.
     Transaction views = new Transaction().when(position, If.version(counted.version()));
     for (String page : pages.subList(from, pages.size())) {
       views.increment("views/" + page, 1);

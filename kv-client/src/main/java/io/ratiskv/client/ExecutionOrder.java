@@ -69,8 +69,12 @@ final class ExecutionOrder {
       return received;
     }
     TransactionResult.Builder result = received.toBuilder().clearNumbers();
-    for (int i = 0; i < order.size() && order.indexOf(i) < received.getNumbersCount(); i++) {
-      result.addNumbers(received.getNumbers(order.indexOf(i)));
+    int[] executedAt = new int[order.size()];
+    for (int i = 0; i < order.size(); i++) {
+      executedAt[order.get(i)] = i;
+    }
+    for (int i = 0; i < order.size() && executedAt[i] < received.getNumbersCount(); i++) {
+      result.addNumbers(received.getNumbers(executedAt[i]));
     }
     return result.build();
   }

@@ -10,6 +10,7 @@ import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.Transaction;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -71,14 +72,19 @@ final class ReadSet {
       return;
     }
     LimitExceededException.check(
-        LimitMessages.OPERATIONS, (long) size() + fresh.size(), Limits.MAX_BATCH_OPERATIONS);
+        LimitMessages.OPERATIONS, (long) size() + fresh.size(), Limits.MAX_TRANSACTION_PARTS);
     checkKeys(fresh);
+    TxReader.requestsFor(fresh).forEach(this::loadFresh);
+  }
+
+  private void loadFresh(List<ByteString> fresh) {
     Fetched read = reader.get(fresh, known());
     checkEpoch(read.epoch());
     if (size() == 0) {
       version = read.version();
     } else if (!wasCurrentAtVersion(fresh, read)) {
-      if (!ranges.isEmpty()) {
+      // A read can validate no range, and fewer keys than the conditions of a scan can.
+      if (!ranges.isEmpty() || keys.size() + fresh.size() > Limits.MAX_BATCH_OPERATIONS) {
         validateWithScan(fresh, read);
         return;
       }
@@ -113,7 +119,7 @@ final class ReadSet {
     Fetched read =
         reader.refresh(Stream.concat(fresh.stream(), keys.keySet().stream()).toList(), known());
     checkEpoch(read.epoch());
-    TxConflict conflict = firstChange(read);
+    TxConflict conflict = firstChange(keys.keySet(), read);
     if (conflict != null) {
       throw conflict;
     }
@@ -123,13 +129,19 @@ final class ReadSet {
 
   /** Reads the keys' versions, and returns the conflict that awaits the commit; null if none. */
   @Nullable TxConflict findChangedKey() {
-    return keys.isEmpty() ? null : firstChange(reader.refresh(keys.keySet(), known()));
+    for (List<ByteString> request : TxReader.requestsFor(List.copyOf(keys.keySet()))) {
+      TxConflict conflict = firstChange(request, reader.refresh(request, known()));
+      if (conflict != null) {
+        return conflict;
+      }
+    }
+    return null;
   }
 
-  private @Nullable TxConflict firstChange(Fetched read) {
-    for (var earlier : keys.entrySet()) {
-      if (earlier.getValue().version() != read.get(earlier.getKey()).version()) {
-        return new TxConflict(TxConflict.describe(earlier.getKey()));
+  private @Nullable TxConflict firstChange(Collection<ByteString> earlier, Fetched read) {
+    for (ByteString key : earlier) {
+      if (versionOf(key) != read.get(key).version()) {
+        return new TxConflict(TxConflict.describe(key));
       }
     }
     return null;
@@ -246,11 +258,13 @@ final class ReadSet {
             .collect(joining(" or ", "", ranges.size() > NAMED_RANGES ? " or another range" : ""));
   }
 
-  /** Returns a transaction that applies only if all reads are still current. */
-  Transaction.Builder conditions() {
+  /** Returns a transaction that applies the writes only if all reads are still current. */
+  Transaction commitOf(WriteSet writes) {
     Transaction.Builder all = rangeConditions();
     keys.forEach((key, result) -> all.addWhen(If.version(result.version()).of(key)));
-    return all;
+    // Needless removals of expiries must not make the commit too large for a lower feature level.
+    int room = Limits.MAX_SMALL_TRANSACTION_PARTS - size();
+    return all.addAllThen(writes.operations(room, reader::expiring)).build();
   }
 
   private Transaction.Builder rangeConditions() {
@@ -305,7 +319,7 @@ final class ReadSet {
     return keys.keySet();
   }
 
-  /** Returns the number of {@link #conditions}. */
+  /** Returns the number of conditions in {@link #commitOf}. */
   int size() {
     return keys.size() + ranges.size();
   }

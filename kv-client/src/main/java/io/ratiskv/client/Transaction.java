@@ -17,9 +17,10 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * {@link #otherwise} are executed; if not, those after it. Each operation sees the effects of the
  * preceding ones.
  *
- * <p>A transaction has at most 1,024 conditions and operations and about 1 MiB. Its gets read at
- * most 64 KiB in total: read a larger value with {@link KvClient#get}, and require its version with
- * {@link If#version}. Its range deletions delete at most 10,000 keys.
+ * <p>A transaction has at most 8,192 conditions and operations, or 1,024 below feature level 8, and
+ * about 1 MiB. A put with an expiry counts twice. Its gets read at most 64 KiB in total: read a
+ * larger value with {@link KvClient#get}, and require its version with {@link If#version}. Its
+ * range deletions delete at most 10,000 keys.
  *
  * <p>{@link KvClient#commit} takes a copy, so a transaction can be committed again. Arrays are
  * copied. Not thread-safe.

@@ -305,14 +305,25 @@ final class TxReader {
 
   /** Returns those keys that have a TTL or a lease now. This is not a read of the attempt. */
   List<ByteString> expiring(List<ByteString> keys) {
-    List<GetResult> results = await(keys, List.of(), false).results();
     List<ByteString> expiring = new ArrayList<>();
-    for (int i = 0; i < keys.size(); i++) {
-      if (results.get(i).expiresAfter().isPresent()) {
-        expiring.add(keys.get(i));
+    for (List<ByteString> request : requestsFor(keys)) {
+      List<GetResult> results = await(request, List.of(), false).results();
+      for (int i = 0; i < request.size(); i++) {
+        if (results.get(i).expiresAfter().isPresent()) {
+          expiring.add(request.get(i));
+        }
       }
     }
     return expiring;
+  }
+
+  /** Splits keys into lists of as many as {@link #get} and {@link #refresh} accept. */
+  static List<List<ByteString>> requestsFor(List<ByteString> keys) {
+    List<List<ByteString>> requests = new ArrayList<>();
+    for (int from = 0; from < keys.size(); from += Limits.MAX_BATCH_OPERATIONS) {
+      requests.add(keys.subList(from, Math.min(keys.size(), from + Limits.MAX_BATCH_OPERATIONS)));
+    }
+    return requests;
   }
 
   /**

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.CallListener.End;
 import io.ratiskv.client.CallListener.Kind;
-import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
 import java.util.function.Function;
@@ -186,9 +185,7 @@ final class TxRunner {
         return false;
       }
     }
-    var operations =
-        writes.operations(Limits.MAX_BATCH_OPERATIONS - reads.size(), reader::expiring);
-    Transaction parts = reads.conditions().addAllThen(operations).build();
+    Transaction parts = reads.commitOf(writes);
     boolean hadTurn = contention.hasTurn();
     if (contention.commit(used, commitKind.apply(writes), parts, reads.epoch())) {
       return true;

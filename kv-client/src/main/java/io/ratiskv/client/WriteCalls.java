@@ -106,11 +106,6 @@ final class WriteCalls {
     Transaction parts = transaction.parts();
     List<Operation.Kind> then = kinds(parts.getThenList());
     List<Operation.Kind> otherwise = kinds(parts.getOtherwiseList());
-    long reserved = SelectorCost.of(parts);
-    if (reserved > Limits.MAX_TRANSACTION_READ_BYTES) {
-      throw new LimitExceededException(
-          LimitMessages.TRANSACTION_READ, reserved, Limits.MAX_TRANSACTION_READ_BYTES);
-    }
     List<LeaseStep> leases = transaction.leaseSteps();
     ExecutionOrder order = transaction.executionOrder();
     Write write = prepare(operation(order.toSend(parts)), /* isMapUpdate= */ false);
@@ -193,13 +188,14 @@ final class WriteCalls {
     return operation(transaction.build());
   }
 
+  /** Wraps a transaction, or throws if it fits no batch, because it would never leave the queue. */
   private static Operation operation(Transaction transaction) {
-    int parts =
-        transaction.getWhenCount() + transaction.getThenCount() + transaction.getOtherwiseCount();
-    if (parts > Limits.MAX_BATCH_OPERATIONS) {
-      throw new LimitExceededException(
-          LimitMessages.OPERATIONS, parts, Limits.MAX_BATCH_OPERATIONS);
-    }
+    LimitExceededException.check(
+        LimitMessages.TRANSACTION_READ,
+        SelectorCost.of(transaction),
+        Limits.MAX_TRANSACTION_READ_BYTES);
+    LimitExceededException.check(
+        LimitMessages.OPERATIONS, Limits.partsOf(transaction), Limits.MAX_TRANSACTION_PARTS);
     return Operation.newBuilder()
         .setKind(Operation.Kind.TRANSACTION)
         .setTransaction(transaction)

@@ -66,7 +66,8 @@ final class WriteSet {
   /**
    * Returns the operations to commit.
    *
-   * @param room how many fit. If needed, only the keys that have an expiry now get it removed
+   * @param room the number of operations above which only the keys that have an expiry now get it
+   *     removed
    * @param expiring returns those of some keys that have an expiry
    */
   List<Operation> operations(int room, UnaryOperator<List<ByteString>> expiring) {

@@ -60,6 +60,9 @@ final class FakeCluster implements AutoCloseable {
   /** How the servers reject a paced watch. */
   volatile Status pacedWatchStatus = Status.UNIMPLEMENTED;
 
+  /** The level that the servers announce to new connections. */
+  volatile int featureLevel = FeatureLevel.NEWEST;
+
   FakeCluster(int size) {
     for (int i = 0; i < size; i++) {
       nodes.add(new Node(i));
@@ -213,7 +216,7 @@ final class FakeCluster implements AutoCloseable {
                 .setCluster(NAME)
                 .setServer("n" + number)
                 .setEpoch(state.epoch())
-                .setFeatureLevel(FeatureLevel.NEWEST);
+                .setFeatureLevel(featureLevel);
         if (now != null) {
           welcome.setLeader(now);
         }

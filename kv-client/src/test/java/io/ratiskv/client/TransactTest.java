@@ -152,7 +152,7 @@ class TransactTest {
   void aLimitFailsAtOnceAndCatchingItCommitsNothing() {
     map.putAll(IntStream.range(0, 10_001).boxed().collect(toMap(i -> "" + i, i -> 0L)));
     kv.put("large", new byte[Limits.MAX_VALUE_BYTES]);
-    assertLimit("at most 1024, got 1025", (tx, i) -> tx.put("k" + i, ""));
+    assertLimit("at most 8192, got 8193", (tx, i) -> tx.put("k" + i, ""));
     assertLimit("request size", (tx, i) -> tx.put("k" + i, new byte[Limits.MAX_VALUE_BYTES]));
     assertLimit("at most 100, got 101", (tx, i) -> tx.scan(KeyRange.prefix("none")));
     assertLimit("at most 10000, got 10001", (tx, i) -> tx.scan(KeyRange.prefix("n/")));
@@ -163,7 +163,7 @@ class TransactTest {
     Consumer<Tx> catches =
         tx -> {
           tx.put("partial", "");
-          assertThatThrownBy(() -> IntStream.range(0, 2_000).forEach(i -> step.accept(tx, i)))
+          assertThatThrownBy(() -> IntStream.range(0, 9_000).forEach(i -> step.accept(tx, i)))
               .hasMessageContaining(message);
         };
     assertThatThrownBy(() -> run(catches)).isInstanceOf(LimitExceededException.class);

@@ -118,13 +118,13 @@ class TransactionTest {
   @Test
   void aTransactionWithTooManyOperationsFailsBeforeItIsSent() {
     Transaction large = new Transaction().when("k", If.absent());
-    for (int i = 0; i < 1023; i++) {
+    for (int i = 0; i < 8191; i++) {
       large.append("k", "x");
     }
-    assertThat(client.commit(large).number(1022)).isEqualTo(1023);
+    assertThat(client.commit(large).number(8190)).isEqualTo(8191);
     large.otherwise().get("k");
     assertThatThrownBy(() -> client.commit(large))
         .isInstanceOf(LimitExceededException.class)
-        .hasMessageContaining("conditions and operations must be at most 1024, got 1025");
+        .hasMessageContaining("conditions and operations must be at most 8192, got 8193");
   }
 }

@@ -47,14 +47,20 @@ public final class FeatureLevel {
   /** Each entry carries the limits on sessions, which follow the leader's settings. */
   public static final int SESSION_LIMITS = 7;
 
+  /** Transactions with more than {@link Limits#MAX_SMALL_TRANSACTION_PARTS} parts. */
+  public static final int LARGE_TRANSACTIONS = 8;
+
   /** The highest level that this release supports. */
-  public static final int NEWEST = SESSION_LIMITS;
+  public static final int NEWEST = LARGE_TRANSACTIONS;
 
   private FeatureLevel() {}
 
-  /** Returns the level that an operation needs; for a transaction, the highest among its parts. */
+  /** Returns the level that an operation needs, which for a transaction depends on its parts. */
   public static int of(Operation operation) {
     int level = of(operation.getKind());
+    if (Limits.partsOf(operation.getTransaction()) > Limits.MAX_SMALL_TRANSACTION_PARTS) {
+      level = Math.max(level, LARGE_TRANSACTIONS);
+    }
     for (Condition condition : operation.getTransaction().getWhenList()) {
       level = Math.max(level, of(condition.getKind()));
     }

@@ -1,5 +1,7 @@
 package io.ratiskv.protocol;
 
+import io.ratiskv.protocol.v1.Transaction;
+
 /**
  * The limits that clients and replicas share.
  *
@@ -19,9 +21,13 @@ public final class Limits {
 
   /**
    * The maximum number of conditions and operations in all transactions of a batch, which bounds
-   * the size of its reply. One transaction has at most {@link #MAX_BATCH_OPERATIONS}.
+   * the size of its reply. From {@link FeatureLevel#LARGE_TRANSACTIONS} on, one transaction may
+   * have all of them.
    */
   public static final int MAX_TRANSACTION_PARTS = 8 * MAX_BATCH_OPERATIONS;
+
+  /** The number of conditions and operations that a transaction may have at every feature level. */
+  public static final int MAX_SMALL_TRANSACTION_PARTS = 1024;
 
   /**
    * The maximum number of keys that the range deletions of one log entry delete; a later entry
@@ -173,6 +179,13 @@ public final class Limits {
   public static final int READ_PAGE_BYTES = 256 << 10;
 
   private Limits() {}
+
+  /** Returns the number of a transaction's conditions and of the operations in both branches. */
+  public static int partsOf(Transaction transaction) {
+    return transaction.getWhenCount()
+        + transaction.getThenCount()
+        + transaction.getOtherwiseCount();
+  }
 
   /** Returns by how many bytes locks may exceed a data limit. Part of feature level 5. */
   public static long reserveBytes(long maxDataBytes) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The state of a Redis connection: client name, protocol version and open transaction. */
 final class Session {
-  /** The most conditions and operations that a Ratis KV transaction can have. */
+  /** The most conditions and operations that a transaction can have at every feature level. */
   private static final int MAX_PARTS = 1024;
 
   /**

@@ -147,7 +147,7 @@ class DataModellingTest {
   void aCustomerIsDeletedWithMoreOrdersThanATransactionCanHold() throws InterruptedException {
     Order order = new Order("pears", 30);
     shop.orders.putAll(
-        IntStream.range(0, 1_500).boxed().collect(Collectors.toMap(i -> key(42, i), i -> order)));
+        IntStream.range(0, 9_000).boxed().collect(Collectors.toMap(i -> key(42, i), i -> order)));
     OrderKey other = key(420, 0);
     shop.orders.set(other, order);
 

@@ -1,6 +1,7 @@
 package io.ratiskv.client.internal;
 
 import io.ratiskv.client.internal.Failure.Kind;
+import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.OperationRefusal;
 import io.ratiskv.protocol.v1.Refusal;
@@ -150,6 +151,14 @@ public final class Refusals {
             "the operation requires feature level %s, but the cluster is at level %s. Upgrade all"
                 + " servers",
             needed, actual));
+  }
+
+  /**
+   * Returns the failure for a transaction whose size needs a higher feature level. It reports a
+   * limit, because a caller can respond as to any other limit, by splitting the transaction.
+   */
+  public static Failure tooLargeForLevel(int parts) {
+    return limit(LimitMessages.SMALL_TRANSACTION, parts, Limits.MAX_SMALL_TRANSACTION_PARTS);
   }
 
   public static String describe(Refusal refusal) {

@@ -149,9 +149,12 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
 
   private SnapshotContent openBackup(BackupRequest request) throws IOException {
     SnapshotContent content = status.raft().openSnapshot();
-    return request.getFeatureLevel() >= FeatureLevel.SESSION_LIMITS
+    return request.getFeatureLevel() >= FeatureLevel.NEWEST
         ? content
-        : new SnapshotContent(content.index(), content.length(), OlderBackup.of(content.bytes()));
+        : new SnapshotContent(
+            content.index(),
+            content.length(),
+            OlderBackup.of(content.bytes(), request.getFeatureLevel()));
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.ratiskv.client.internal.engine;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.internal.Failure;
+import io.ratiskv.client.internal.Refusals;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.SelectorCost;
@@ -40,6 +41,7 @@ public final class PendingWrite extends PendingCall<BatchResponse> {
   private final Operation.Kind kind;
   private final int weight;
   private final int featureLevel;
+  private final int parts;
 
   /**
    * The session's flag that keeps it open for resolves. Written before {@link #id}, as is the next
@@ -60,6 +62,7 @@ public final class PendingWrite extends PendingCall<BatchResponse> {
     this.kind = operation.getKind();
     this.weight = weight(operation);
     this.featureLevel = FeatureLevel.of(operation);
+    this.parts = Limits.partsOf(operation.getTransaction());
     this.encoded = Operations.newBuilder().addOperation(operation).build().toByteArray();
   }
 
@@ -76,8 +79,7 @@ public final class PendingWrite extends PendingCall<BatchResponse> {
         Stream.concat(transaction.getThenList().stream(), transaction.getOtherwiseList().stream())
             .map(Operation::getKind)
             .anyMatch(part -> part == Operation.Kind.GET || part == Operation.Kind.DELETE_RANGE);
-    int parts =
-        transaction.getWhenCount() + transaction.getThenCount() + transaction.getOtherwiseCount();
+    int parts = Limits.partsOf(transaction);
     long selectors = (SelectorCost.of(transaction) + SELECTOR_BYTES - 1) / SELECTOR_BYTES;
     return isAlone
         ? Limits.MAX_BATCH_OPERATIONS
@@ -109,6 +111,13 @@ public final class PendingWrite extends PendingCall<BatchResponse> {
 
   int featureLevel() {
     return featureLevel;
+  }
+
+  /** Returns why a cluster whose level is below {@link #featureLevel} cannot accept the write. */
+  Failure failureAt(int level) {
+    return featureLevel == FeatureLevel.LARGE_TRANSACTIONS
+        ? Refusals.tooLargeForLevel(parts)
+        : Refusals.levelTooLow(level, featureLevel);
   }
 
   /** Returns whether the write only renews or releases a lease. */

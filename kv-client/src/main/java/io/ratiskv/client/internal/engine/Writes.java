@@ -273,7 +273,7 @@ final class Writes {
    */
   private boolean failsBelow(int level, PendingWrite write) {
     if (write.featureLevel() > level) {
-      completions.fail(write, Refusals.levelTooLow(level, write.featureLevel()));
+      completions.fail(write, write.failureAt(level));
     }
     return write.isSettled();
   }

@@ -385,8 +385,14 @@ public final class OperationDecoder {
    */
   private void countPart(int before) throws MalformedException {
     parts++;
-    checkCount(
-        "conditions and operations in a transaction", parts - before, Limits.MAX_BATCH_OPERATIONS);
+    if (level < FeatureLevel.LARGE_TRANSACTIONS) {
+      checkCount(
+          "conditions and operations in a transaction",
+          parts - before,
+          Limits.MAX_SMALL_TRANSACTION_PARTS);
+    } else if (parts - before > Limits.MAX_SMALL_TRANSACTION_PARTS) {
+      needed = Math.max(needed, FeatureLevel.LARGE_TRANSACTIONS);
+    }
     checkCount(
         "conditions and operations in the transactions of a batch",
         parts,

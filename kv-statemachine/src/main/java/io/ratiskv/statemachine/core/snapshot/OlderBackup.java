@@ -8,9 +8,9 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Labels a snapshot of feature level 7 as one of level 6, because {@code kv backup} of release
- * 0.6.0 verifies what it receives. The two levels differ only in how entries are applied. The
- * result is therefore a valid backup, but must never be installed in a member of the same cluster.
+ * Labels a snapshot with a lower feature level, because {@code kv backup} of an earlier release
+ * verifies what it receives. Levels 6 to 8 differ only in how entries are applied. The result is
+ * therefore a valid backup, but must never be installed in a member of the same cluster.
  */
 public final class OlderBackup {
   /** Holds the header, the most retired servers, and the section with the level. */
@@ -18,12 +18,16 @@ public final class OlderBackup {
 
   private OlderBackup() {}
 
-  /** Returns the relabelled snapshot. The result, or a failure, closes the given stream. */
-  public static InputStream of(InputStream snapshot) throws IOException {
+  /**
+   * Returns the relabelled snapshot. The result, or a failure, closes the given stream.
+   *
+   * @param readable the highest level that the receiver can read; 0 before release 0.7.0
+   */
+  public static InputStream of(InputStream snapshot, int readable) throws IOException {
     PushbackInputStream in = new PushbackInputStream(snapshot, START_BYTES);
     try {
       byte[] start = in.readNBytes(START_BYTES);
-      relabel(ByteBuffer.wrap(start));
+      relabel(ByteBuffer.wrap(start), Math.max(readable, FeatureLevel.RANGE_CONDITION));
       in.unread(start);
       return in;
     } catch (IOException | RuntimeException e) {
@@ -33,7 +37,7 @@ public final class OlderBackup {
   }
 
   /** Leaves corrupt bytes as they are, for the receiver to detect. */
-  private static void relabel(ByteBuffer bytes) {
+  private static void relabel(ByteBuffer bytes, int level) {
     int section = SnapshotFormat.MAGIC.length;
     while (section + SnapshotFormat.FRAME_BYTES < bytes.limit()) {
       int content = section + SnapshotFormat.FRAME_BYTES;
@@ -43,9 +47,10 @@ public final class OlderBackup {
       }
       int end = content + length;
       if (bytes.get(section) == SnapshotFormat.TIME
-          && bytes.get(content) == FeatureLevel.SESSION_LIMITS
+          && bytes.get(content) > level
+          && bytes.get(content) <= FeatureLevel.LARGE_TRANSACTIONS
           && bytes.getInt(end) == checksum(bytes, section, end)) {
-        bytes.put(content, (byte) FeatureLevel.RANGE_CONDITION);
+        bytes.put(content, (byte) level);
         bytes.putInt(end, checksum(bytes, section, end));
       }
       section = end + SnapshotFormat.CHECKSUM_BYTES;

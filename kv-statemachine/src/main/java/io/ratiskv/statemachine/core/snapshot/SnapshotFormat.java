@@ -37,10 +37,11 @@ final class SnapshotFormat {
   static final int SECTION_BYTES = 64 << 10;
 
   /**
-   * The maximum length of a section's content. The largest item, a value and a key of maximum
-   * length, may begin just before {@link #SECTION_BYTES}.
+   * The maximum length of a section's content. The largest item, a session with a full window of
+   * replies, may begin just before {@link #SECTION_BYTES}. A reply has at most 360 kB: 28 bytes for
+   * each of 8,192 gets, and 64 KiB each for their values and for a selection.
    */
-  static final int MAX_SECTION_BYTES = 2 << 20;
+  static final int MAX_SECTION_BYTES = 3 << 20;
 
   private SnapshotFormat() {}
 }

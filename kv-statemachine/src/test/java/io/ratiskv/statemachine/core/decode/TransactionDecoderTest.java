@@ -18,6 +18,7 @@ import static io.ratiskv.statemachine.core.decode.OperationDecoderTest.assertAcc
 import static io.ratiskv.statemachine.core.decode.OperationDecoderTest.assertRefused;
 import static io.ratiskv.statemachine.core.snapshot.Sections.concat;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Condition;
@@ -108,10 +109,25 @@ class TransactionDecoderTest {
   }
 
   @Test
-  void aTransactionHasUpTo1024ConditionsAndOperations() {
-    assertAccepted(operations(parts(500, 300, 224)));
-    assertRefused(operations(parts(500, 300, 225)), Code.TOO_MANY_OPERATIONS, 1025, 1024);
-    assertRefused(operations(parts(5_000, 0, 0)), Code.TOO_MANY_OPERATIONS, 1025, 1024);
+  void aTransactionHasUpTo8192ConditionsAndOperations() {
+    assertAccepted(operations(parts(5_000, 3_000, 192)));
+    assertRefused(operations(parts(5_000, 3_000, 193)), Code.TOO_MANY_OPERATIONS, 8193, 8192);
+    assertRefused(operations(parts(20_000, 0, 0)), Code.TOO_MANY_OPERATIONS, 8193, 8192);
+  }
+
+  @Test
+  void belowLevelEightALargeTransactionIsNotLoggedAndReplaysAsItAlwaysHas() throws Exception {
+    Operation small = parts(500, 300, 224);
+    ByteString large = operations(parts(500, 300, 225));
+
+    assertThat(OperationDecoder.validate(operations(small, small), 7)).hasSize(2);
+    assertThat(OperationDecoder.decode(operations(small, small), 7)).hasSize(2);
+    assertThatThrownBy(() -> OperationDecoder.validate(large, 7))
+        .extracting("code", "actual", "limit")
+        .containsExactly(Code.FEATURE_LEVEL_TOO_LOW, 7L, 8L);
+    assertThatThrownBy(() -> OperationDecoder.decode(large, 7))
+        .extracting("code", "actual", "limit")
+        .containsExactly(Code.TOO_MANY_OPERATIONS, 1025L, 1024L);
   }
 
   @Test

@@ -22,16 +22,19 @@ class OlderBackupTest {
     return replica.snapshot();
   }
 
-  private static byte[] older(byte[] snapshot) throws IOException {
-    return OlderBackup.of(new ByteArrayInputStream(snapshot)).readAllBytes();
+  private static byte[] older(byte[] snapshot, int readable) throws IOException {
+    return OlderBackup.of(new ByteArrayInputStream(snapshot), readable).readAllBytes();
   }
 
   @Test
-  void onlyLevelSevenIsRelabelledEvenAfterTheMostRetiredServers() throws IOException {
+  void onlyLevelsSevenAndEightAreRelabelledEvenAfterTheMostRetiredServers() throws IOException {
     int most = Limits.MAX_RETIRED_SERVERS;
 
-    assertThat(older(snapshot(7, most))).isEqualTo(snapshot(6, most));
-    assertThat(older(snapshot(5, 0))).isEqualTo(snapshot(5, 0));
+    assertThat(older(snapshot(7, most), 0)).isEqualTo(snapshot(6, most));
+    assertThat(older(snapshot(8, 0), 0)).isEqualTo(snapshot(6, 0));
+    assertThat(older(snapshot(8, 0), 7)).isEqualTo(snapshot(7, 0));
+    assertThat(older(snapshot(6, 0), 7)).isEqualTo(snapshot(6, 0));
+    assertThat(older(snapshot(5, 0), 0)).isEqualTo(snapshot(5, 0));
   }
 
   @Test
@@ -41,7 +44,7 @@ class OlderBackupTest {
       byte[] corrupt = intact.clone();
       corrupt[i] ^= 1;
 
-      assertThatThrownBy(() -> Replica.restored(older(corrupt)))
+      assertThatThrownBy(() -> Replica.restored(older(corrupt, 0)))
           .isInstanceOf(CorruptSnapshotException.class);
     }
   }

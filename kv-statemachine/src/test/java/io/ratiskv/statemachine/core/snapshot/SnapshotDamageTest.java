@@ -164,16 +164,16 @@ class SnapshotDamageTest {
 
   @Test
   void aSectionWithAFalseLengthAllocatesNoMoreThanTheLargestSection() throws Exception {
-    for (int length : new int[] {-1, Integer.MIN_VALUE, Integer.MAX_VALUE, (2 << 20) + 1}) {
+    for (int length : new int[] {-1, Integer.MIN_VALUE, Integer.MAX_VALUE, (3 << 20) + 1}) {
       byte[] lies = snapshot.clone();
       ByteBuffer.wrap(lies).putInt(9, length);
-      assertCorrupt(lies).hasMessageContaining("a section of at most 2097152 bytes");
+      assertCorrupt(lies).hasMessageContaining("a section of at most 3145728 bytes");
       assertThat(Allocation.of(() -> readLong(lies))).isLessThan(1 << 20);
     }
     byte[] longest = snapshot.clone();
-    ByteBuffer.wrap(longest).putInt(9, 2 << 20);
+    ByteBuffer.wrap(longest).putInt(9, 3 << 20);
     assertCorrupt(longest);
-    assertThat(Allocation.of(() -> readLong(longest))).isLessThan(6 << 20);
+    assertThat(Allocation.of(() -> readLong(longest))).isLessThan(9 << 20);
   }
 
   /** Reads {@code start} followed by many zeros. */

@@ -25,6 +25,7 @@ import io.ratiskv.protocol.v1.BatchResult;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Operation.Kind;
+import io.ratiskv.protocol.v1.Selector;
 import io.ratiskv.statemachine.core.ClientSession;
 import io.ratiskv.statemachine.core.Entries;
 import io.ratiskv.statemachine.core.EntryListener;
@@ -287,6 +288,29 @@ class SnapshotTest {
       }
       roundTrip(replica);
     }
+  }
+
+  @Test
+  void aFullWindowOfTheLargestReadingTransactionsFitsInASnapshotEvenWithHighVersions()
+      throws Exception {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    SnapshotWriter.write(Replica.empty().state().view(Replica.TERM, 0).inEpoch(77, 1L << 52), out);
+    Replica replica = Replica.restored(out.toByteArray()).tick(1);
+    replica.apply(open(ALICE, "n"));
+    replica.apply(batch(ALICE, 1, 1, 1, put("eight", "12345678"), put("long", "x".repeat(60_000))));
+    Operation[] reads = new Operation[Limits.MAX_TRANSACTION_PARTS];
+    Arrays.fill(reads, get("eight"));
+    reads[0] =
+        get("long").toBuilder()
+            .setKind(Operation.Kind.SELECT)
+            .setSelector(Selector.newBuilder().setMaxValueBytes(60_000))
+            .build();
+
+    for (int i = 0; i < Limits.SESSION_WINDOW; i++) {
+      replica.apply(batch(ALICE, 1, 2 + i, 2, all(reads)));
+    }
+
+    assertThat(roundTrip(replica).snapshot().length).isGreaterThan(2_500_000);
   }
 
   @Test
