@@ -99,6 +99,11 @@ public final class KeyRange {
     return ORDER.compare(key, from) >= 0 && isBeforeEnd(key);
   }
 
+  boolean encloses(KeyRange other) {
+    return contains(other.from)
+        && (end.equals(other.end) || (!other.end.isEmpty() && isBeforeEnd(other.end)));
+  }
+
   boolean overlaps(KeyRange other) {
     return isBeforeEnd(other.from) && other.isBeforeEnd(from);
   }

@@ -6,6 +6,7 @@ import static java.util.stream.Collectors.joining;
 import io.ratiskv.client.TxReader.Fetched;
 import io.ratiskv.client.internal.LimitMessages;
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.SelectorCost;
 import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.Transaction;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A read throws {@link TxConflict} if it cannot keep the invariant.
  */
 final class ReadSet {
-  private static final int MAX_SCANS = 100;
+  private static final int MAX_REQUESTED_RANGES = 1_000;
 
   /** A scan does not report which condition failed, so its conflict names this many ranges. */
   private static final int NAMED_RANGES = 4;
@@ -45,7 +46,7 @@ final class ReadSet {
   private final TxReader reader;
   private final Map<ByteString, GetResult> keys = new LinkedHashMap<>();
 
-  /** The range of each scan, as the function has requested it. */
+  /** The first ranges that the function has requested, except those within an earlier one. */
   private final List<KeyRange> requested = new ArrayList<>();
 
   /** The parts that the scans have covered, without overlaps. */
@@ -189,14 +190,17 @@ final class ReadSet {
    * @param isHidden selects the keys whose values are not needed
    */
   List<Entry> scan(ScanRequest request, long limit, Predicate<ByteString> isHidden) {
-    LimitExceededException.check(LimitMessages.SCANS, requested.size() + 1L, MAX_SCANS);
     long tooMany = Limits.MAX_CHECKED_KEYS + 1L;
     List<Entry> entries =
         scanIfUnchanged(request.toBuilder().setLimit(Math.min(limit, tooMany)), isHidden);
     entries.forEach(entry -> scannedKeys.put(entry.keyBytes(), entry.version()));
     checkKeys(List.of());
     KeyRange range = new KeyRange(request.getFrom(), request.getEnd());
-    requested.add(range);
+    if (!range.contains(range.from())) {
+      // An empty range cannot change.
+      return entries;
+    }
+    addRequested(range);
     if (entries.size() == limit) {
       KeyRange last = KeyRange.only(entries.get(entries.size() - 1).key());
       range =
@@ -205,7 +209,15 @@ final class ReadSet {
               : new KeyRange(range.from(), last.end());
     }
     cover(range);
+    LimitExceededException.check(LimitMessages.RANGES, ranges.size(), SelectorCost.MAX_RANGES);
     return entries;
+  }
+
+  private void addRequested(KeyRange range) {
+    if (requested.size() < MAX_REQUESTED_RANGES
+        && requested.stream().noneMatch(each -> each.encloses(range))) {
+      requested.add(range);
+    }
   }
 
   private void cover(KeyRange range) {
@@ -213,14 +225,26 @@ final class ReadSet {
     ByteString end = range.end();
     for (Iterator<Scanned> each = ranges.iterator(); each.hasNext(); ) {
       KeyRange other = each.next().range();
-      if (other.overlaps(range)) {
+      if (other.overlaps(range)
+          || areConsecutivePages(other, range)
+          || areConsecutivePages(range, other)) {
         each.remove();
-        from = other.contains(from) ? other.from() : from;
+        from = KeyRange.ORDER.compare(other.from(), from) < 0 ? other.from() : from;
         end = !end.isEmpty() && other.contains(end) ? other.end() : end;
       }
     }
     KeyRange union = new KeyRange(from, end);
     ranges.add(new Scanned(union, (int) scannedIn(union).count()));
+  }
+
+  /**
+   * Returns whether two ranges meet inside a requested one. Other adjacent ranges must not be
+   * merged, because access rules can permit each of them, but not their union.
+   */
+  private boolean areConsecutivePages(KeyRange lower, KeyRange upper) {
+    return !lower.end().isEmpty()
+        && lower.end().equals(upper.from())
+        && requested.stream().anyMatch(each -> each.overlaps(lower) && each.overlaps(upper));
   }
 
   private Stream<ByteString> scannedIn(KeyRange range) {
@@ -285,9 +309,15 @@ final class ReadSet {
 
   /** Returns the requested range of a scan that has covered a key; null if there is none. */
   @Nullable KeyRange scanOf(ByteString key) {
-    return ranges.stream().anyMatch(each -> each.range().contains(key))
-        ? requested.stream().filter(each -> each.contains(key)).findFirst().orElseThrow()
-        : null;
+    for (Scanned covered : ranges) {
+      if (covered.range().contains(key)) {
+        return requested.stream()
+            .filter(each -> each.contains(key))
+            .findFirst()
+            .orElse(covered.range());
+      }
+    }
+    return null;
   }
 
   /** Returns the keys of a range that the attempt has found, some of them twice. */

@@ -154,8 +154,9 @@ public final class Tx implements ReadView {
    * Returns the entries of a scan. A key that another writer adds, changes or deletes in the
    * scanned part of the range is a conflict.
    *
-   * @throws LimitExceededException if the attempt exceeds 100 scans, 10,000 distinct keys read, or
-   *     16 MiB scanned
+   * @throws LimitExceededException if the attempt exceeds 128 distinct ranges, 10,000 distinct keys
+   *     read, or 16 MiB scanned. Overlapping ranges count as one, and so do consecutive pages of a
+   *     range
    * @throws RefusedException below feature level 6, either here or from the commit
    */
   @Override

@@ -106,4 +106,44 @@ class LargeTransactionsTest {
     }
     assertThat(kv.count(KeyRange.all())).isZero();
   }
+
+  @Test
+  void theMostRangesCanBeScannedRepeatedlyAndStillCommit() {
+    run(
+        tx -> {
+          for (String row : rows(128)) {
+            tx.scan(KeyRange.of(row, row));
+            tx.scan(KeyRange.prefix(row));
+            tx.put(row, "" + tx.count(KeyRange.prefix(row)));
+          }
+        });
+    assertThat(kv.count(KeyRange.all())).isEqualTo(128);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void thePagesOfARangeCountAsOneRangeAndDetectAPhantom(boolean isDescending) {
+    run(tx -> rows(140).forEach(row -> tx.put(row, "")));
+    Scan ascending = Scan.of(KeyRange.prefix("rows/")).limit(1);
+    Scan scan = isDescending ? ascending.descending() : ascending;
+    run(
+        tx -> {
+          for (var page = tx.scan(scan);
+              !page.isEmpty();
+              page = tx.scan(scan.after(page.get(0).key()))) {
+            tx.increment("count", 1);
+          }
+          rival.put("rows/5/phantom", "", If.absent());
+        });
+    assertThat(kv.get("count").valueAsString()).isEqualTo("141");
+  }
+
+  @Test
+  void adjacentPrefixesStaySeparateBecauseEachMayHaveItsOwnAccessRule() {
+    ReadSet reads = new ReadSet(new TxReader(new TxDeadline(kv.async().calls(), "", () -> "")));
+    for (String prefix : List.of("tenant1", "tenant2")) {
+      reads.scan(Scan.of(KeyRange.prefix(prefix)).request(), 1, key -> false);
+    }
+    assertThat(reads.size()).isEqualTo(2);
+  }
 }

@@ -154,7 +154,7 @@ class TransactTest {
     kv.put("large", new byte[Limits.MAX_VALUE_BYTES]);
     assertLimit("at most 8192, got 8193", (tx, i) -> tx.put("k" + i, ""));
     assertLimit("request size", (tx, i) -> tx.put("k" + i, new byte[Limits.MAX_VALUE_BYTES]));
-    assertLimit("at most 100, got 101", (tx, i) -> tx.scan(KeyRange.prefix("none")));
+    assertLimit("at most 128, got 129", (tx, i) -> tx.scan(KeyRange.prefix("none/" + i + "/")));
     assertLimit("at most 10000, got 10001", (tx, i) -> tx.scan(KeyRange.prefix("n/")));
     assertLimit("at most 16777216", (tx, i) -> tx.scan(KeyRange.prefix("large")));
   }

@@ -15,6 +15,9 @@ public final class SelectorCost {
   /** Limits a batch to 128 selectors and range conditions. */
   private static final int MIN_BYTES = 512;
 
+  /** The most range conditions that fit into a batch. */
+  public static final int MAX_RANGES = Limits.MAX_TRANSACTION_READ_BYTES / MIN_BYTES;
+
   private SelectorCost() {}
 
   /** Returns the bytes that a transaction reserves. */

@@ -12,7 +12,7 @@ public final class LimitMessages {
   public static final String READ_KEYS = "number of keys to read";
   public static final String OPERATIONS = "number of conditions and operations";
   public static final String TRANSACTION_READ = "number of bytes that a transaction reads";
-  public static final String SCANS = "number of scans in a transaction";
+  public static final String RANGES = "number of distinct ranges that a transaction scans";
   public static final String SCANNED_KEYS = "number of keys that a transaction has read";
   public static final String SCANNED_BYTES = "number of bytes that a transaction has scanned";
   public static final String WATCH_STATE = "size of the state of a watch in bytes";
@@ -39,7 +39,7 @@ public final class LimitMessages {
           Map.entry(TRANSACTION_KEYS, " Use a smaller range."),
           Map.entry(SMALL_TRANSACTION, " Upgrade all servers, or split the transaction."),
           Map.entry(WORK, " Split the transaction."),
-          Map.entry(SCANS, " Split the transaction."),
+          Map.entry(RANGES, " Scan one range that covers several, or split the transaction."),
           Map.entry(SCANNED_KEYS, " Use a smaller range, or a limit."),
           Map.entry(SCANNED_BYTES, " Use a smaller range, or scan only keys."),
           Map.entry(LEASE_KEYS, " Use another lease."));
