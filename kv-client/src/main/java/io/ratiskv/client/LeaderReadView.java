@@ -103,7 +103,10 @@ final class LeaderReadView implements ReadView, AutoCloseable {
     checkOpen();
     keys.forEach(key -> OperationFactory.checkKey(key, "key"));
     List<ByteString> names = keys.stream().map(ByteString::copyFrom).toList();
-    calls.plainReads().addKeys(names);
+    return calls.plainReads().addResults(names, fetch(names));
+  }
+
+  private List<GetResult> fetch(List<ByteString> names) {
     GetResult unchanged = names.size() == 1 ? getIfUnchanged(names.get(0)) : null;
     if (unchanged != null) {
       return List.of(unchanged);

@@ -129,9 +129,8 @@ public final class Mirror implements AutoCloseable {
           "the key is not in the range of the mirror: " + bytes.toStringUtf8());
     }
     awaitState();
-    calls.plainReads().addKeys(List.of(bytes));
     synchronized (entries) {
-      return GetResult.of(entries.get(bytes));
+      return calls.plainReads().addResult(bytes, GetResult.of(entries.get(bytes)));
     }
   }
 

@@ -77,15 +77,21 @@ final class PlainCallRule {
 
   /** Checks a plain write before it is sent, regardless of its conditions. */
   void checkPlainWrite(Tx tx, Operation operation) {
-    if (isOutside) {
-      return;
+    if (plainReads != null) {
+      plainReads.forgetVersions(operation);
     }
+    if (!isOutside) {
+      checkPart(tx, operation);
+    }
+  }
+
+  private void checkPart(Tx tx, Operation operation) {
     ByteString key = operation.getKey();
     switch (operation.getKind()) {
       case TRANSACTION -> {
         Transaction parts = operation.getTransaction();
-        parts.getThenList().forEach(part -> checkPlainWrite(tx, part));
-        parts.getOtherwiseList().forEach(part -> checkPlainWrite(tx, part));
+        parts.getThenList().forEach(part -> checkPart(tx, part));
+        parts.getOtherwiseList().forEach(part -> checkPart(tx, part));
       }
       case PUT, PUT_KEEPING_EXPIRY, APPEND, INCREMENT, DELETE -> {
         // After a selector, only the key's prefix is known.
@@ -123,13 +129,21 @@ final class PlainCallRule {
   }
 
   private void checkOverwrite(Tx tx, ByteString key) {
-    if (plainReads != null && plainReads.contains(key) && !isRead(key)) {
-      report(
-          tx,
-          "the transaction overwrites or deletes "
-              + TxConflict.describe(key)
-              + ", which only a plain call has read, so a concurrent update can be lost");
+    if (plainReads == null || !plainReads.contains(key)) {
+      return;
     }
+    if (!isRead(key)) {
+      reportOverwrite(tx, key, "which only a plain call has read");
+    } else if (plainReads.disagreesWith(key, reads.versionOf(key))) {
+      reportOverwrite(tx, key, "which a plain call has read at another version");
+    }
+  }
+
+  private void reportOverwrite(Tx tx, ByteString key, String clause) {
+    report(
+        tx,
+        "the transaction overwrites or deletes %s, %s, so a concurrent update can be lost"
+            .formatted(TxConflict.describe(key), clause));
   }
 
   private boolean isRead(ByteString key) {

@@ -29,23 +29,29 @@ final class ReadCalls {
   KvFuture<GetResult> get(byte[] key) {
     OperationFactory.checkKey(key, "key");
     List<ByteString> keys = List.of(ByteString.copyFrom(key));
-    calls.plainReads().addKeys(keys);
+    PlainReads plainReads = calls.plainReads();
+    plainReads.addKeys(keys);
     PendingRead call = new PendingRead(keys, timeoutNanos, direct);
     return calls.submit(
-        Kind.GET, call.inOrder(calls.readOrder()), results -> new GetResult(results.get(0)));
+        Kind.GET,
+        call.inOrder(calls.readOrder()),
+        results -> plainReads.addResult(keys.get(0), new GetResult(results.get(0))));
   }
 
   /** Starts a stale get, which no listener or tracer sees. */
   KvFuture<StaleReads.Result> getStale(byte[] key) {
     OperationFactory.checkKey(key, "key");
     ByteString name = ByteString.copyFrom(key);
-    calls.plainReads().addKeys(List.of(name));
+    PlainReads plainReads = calls.plainReads();
+    plainReads.addKeys(List.of(name));
     PendingRead call = PendingRead.stale(name, ReadCalls::staleScanOf, timeoutNanos, direct);
     return calls.submit(
         Kind.GET,
         UNREPORTED,
         call,
-        results -> new StaleReads.Result(new GetResult(results.get(0)), call.storeVersion()));
+        results ->
+            new StaleReads.Result(
+                plainReads.addResult(name, new GetResult(results.get(0))), call.storeVersion()));
   }
 
   private static ScanRequest staleScanOf(ByteString key) {
@@ -63,8 +69,15 @@ final class ReadCalls {
     }
     keys.forEach(key -> OperationFactory.checkKey(key, "key"));
     List<ByteString> copies = keys.stream().map(ByteString::copyFrom).toList();
-    calls.plainReads().addKeys(copies);
-    return read(kind, new PendingRead(copies, timeoutNanos, direct), result);
+    PlainReads plainReads = calls.plainReads();
+    plainReads.addKeys(copies);
+    return read(
+        kind,
+        new PendingRead(copies, timeoutNanos, direct),
+        found -> {
+          plainReads.addResults(copies, found.results());
+          return result.apply(found);
+        });
   }
 
   /** Starts a read with the options of {@link PendingRead#inTransaction}. */

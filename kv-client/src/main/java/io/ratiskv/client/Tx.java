@@ -50,6 +50,10 @@ import org.jspecify.annotations.Nullable;
  *       and a count reads none. This includes stale reads, read views, mirrors, and the read in a
  *       method such as {@link KvMap#computeIfAbsent}. An attempt remembers the last 10,000 keys of
  *       plain gets, and the last 10,000 of plain scans.
+ *   <li>A read of the transaction does not excuse a plain read that saw another version of the key.
+ *       Versions are not compared if a plain call has written the key since, if a scan returned no
+ *       value for it, or if the plain read found a newer value than the transaction, which then
+ *       conflicts.
  *   <li>An increment or append of the transaction overwrites nothing.
  * </ul>
  *
@@ -134,8 +138,9 @@ public final class Tx implements ReadView {
         () -> {
           keys.forEach(key -> OperationFactory.checkKey(key, "key"));
           List<ByteString> names = keys.stream().map(ByteString::copyFrom).toList();
-          plainReads().addKeys(names);
-          reads.load(names.stream().filter(writes::dependsOnStored).toList());
+          List<ByteString> stored = names.stream().filter(writes::dependsOnStored).toList();
+          reads.load(stored);
+          stored.forEach(key -> plainReads().addVersion(key, reads.versionOf(key)));
           return names.stream().map(this::loaded).toList();
         });
   }

@@ -130,12 +130,33 @@ final class WriteCalls {
                   result,
                   applied ? then : otherwise);
           if (plainReads != PlainReads.UNCHECKED) {
-            outcome
-                .selected()
-                .ifPresent(found -> plainReads.addKeys(List.of(ByteString.copyFrom(found.key()))));
+            recordReads(
+                applied ? parts.getThenList() : parts.getOtherwiseList(),
+                result.getNumbersList(),
+                outcome,
+                plainReads);
           }
           return outcome;
         });
+  }
+
+  /** Records what the executed branch of a plain commit has read. */
+  private static void recordReads(
+      List<Operation> branch,
+      List<Long> numbers,
+      TransactionResult outcome,
+      PlainReads plainReads) {
+    outcome
+        .selected()
+        .ifPresent(
+            found -> plainReads.addVersion(ByteString.copyFrom(found.key()), found.version()));
+    for (int i = 0; i < numbers.size(); i++) {
+      Operation part = branch.get(i);
+      if (part.getKind() == Operation.Kind.GET && part.getSuffix().isEmpty()) {
+        plainReads.addVersion(part.getKey(), numbers.get(i));
+      }
+      plainReads.forgetVersions(part);
+    }
   }
 
   /**

@@ -260,4 +260,74 @@ class PlainCallRuleTest {
     assertThat(entries.subList(1, entries.size()))
         .allMatch(each -> reads.contains(each.keyBytes()));
   }
+
+  /** Writes on another thread, whose calls are not plain calls of the function. */
+  private static void meanwhile(Runnable write) {
+    CompletableFuture.runAsync(write).join();
+  }
+
+  @Test
+  void aLaterReadOfAnotherVersionDoesNotExcuseAPlainRead() {
+    List<Supplier<?>> plainReads =
+        List.of(
+            () -> stock.get("pears"),
+            () -> kv.getAll("other", KEY),
+            () -> kv.scan(RANGE).toList(),
+            () -> kv.commit(new Transaction().get(KEY)),
+            () -> kv.commit(new Transaction().select(KeySelector.prefix("stock/"))),
+            () -> kv.read(view -> view.get(KEY)),
+            () -> stock.computeIfAbsent("pears", item -> 0L));
+    for (Supplier<?> read : plainReads) {
+      for (Consumer<Tx> reread : List.<Consumer<Tx>>of(tx -> tx.get(KEY), tx -> tx.scan(RANGE))) {
+        assertStopped(
+            tx -> {
+              var unused = read.get();
+              meanwhile(this::fillStock);
+              reread.accept(tx);
+              kv.get(KEY);
+              tx.put(KEY, "4");
+            });
+      }
+    }
+  }
+
+  @Test
+  void aKeyThatIsDeletedOrCreatedBetweenTheTwoReadsHasAnotherVersion() {
+    for (Runnable change : List.<Runnable>of(() -> kv.delete(KEY), this::fillStock)) {
+      Consumer<Tx> save =
+          tx -> {
+            kv.get(KEY);
+            meanwhile(change);
+            tx.get(KEY);
+            tx.put(KEY, "4");
+          };
+      assertThatIllegalStateException()
+          .isThrownBy(() -> run(save))
+          .withMessageContainingAll(KEY, "another version");
+    }
+  }
+
+  @Test
+  void aPlainReadOfANewerVersionIsOnlyAConflict() {
+    run(
+        tx -> {
+          if (tx.get(KEY).valueAsString().equals("5")) {
+            meanwhile(() -> stock.set("pears", 9L));
+          }
+          tx.put(KEY, kv.get(KEY).valueAsString() + "0");
+        });
+    assertThat(stock).containsEntry("pears", 90L);
+  }
+
+  @Test
+  void aFunctionMayListKeysOrCreateADefaultBeforeTheTransactionReadsThem() {
+    run(
+        tx -> {
+          assertThat(kv.scan(Scan.of(RANGE).keysOnly())).hasSize(1);
+          meanwhile(this::fillStock);
+          stock.computeIfAbsent("plums", item -> 1L);
+          tx.scan(RANGE).forEach(entry -> tx.put(entry.keyAsString(), entry.valueAsString() + "0"));
+        });
+    assertThat(stock).containsEntry("pears", 50L).containsEntry("plums", 10L);
+  }
 }
