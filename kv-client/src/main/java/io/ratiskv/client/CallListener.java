@@ -2,7 +2,8 @@ package io.ratiskv.client;
 
 /**
  * A listener that is notified when a call completes, typically to record metrics. Scans, counts and
- * stale reads are not reported, and {@link KvClient#transact} only as its reads and commits.
+ * stale reads are not reported, and {@link KvClient#transact} and {@link OpenTx} only as their
+ * reads and commits.
  *
  * <p>The listener is invoked before the call's future completes, concurrently from several threads,
  * including the caller's and the client's network threads. It must return quickly and must not call
@@ -61,8 +62,8 @@ public interface CallListener {
   }
 
   /**
-   * Called when an attempt of {@link KvClient#transact}, or of an update of a {@link KvMap}, is
-   * discarded because what it read has changed. Does nothing by default.
+   * Called when an {@link OpenTx}, or an attempt of {@link KvClient#transact} or of an update of a
+   * {@link KvMap}, is discarded because what it read has changed. Does nothing by default.
    */
   default void conflicted() {}
 }

@@ -251,6 +251,23 @@ public final class KvClient implements AutoCloseable {
   }
 
   /**
+   * Begins a transaction that the caller commits or closes, for frameworks that call begin, commit
+   * and rollback. Otherwise prefer {@link #transact}, which retries after a conflict and checks
+   * plain calls. This method starts the client's timeout, but does not contact the cluster.
+   *
+   * <pre>{@code
+   * try (OpenTx tx = kv.begin()) {
+   *   long pears = tx.map(stock).getOrDefault("pears", 0L);
+   *   tx.map(stock).put("pears", pears + 10);
+   *   tx.commit();
+   * }
+   * }</pre>
+   */
+  public OpenTx begin() {
+    return OpenTx.begin(calls);
+  }
+
+  /**
    * Runs a read-only function on a read view of all keys, and returns its result.
    *
    * <pre>{@code

@@ -16,7 +16,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads and writes of one attempt of {@link KvClient#transact}.
+ * The reads and writes of one attempt of {@link KvClient#transact}. {@link OpenTx} describes what
+ * differs for {@link KvClient#begin}.
  *
  * <p>All reads show the same state of the cluster, plus this attempt's own writes. They report no
  * expiry, and version 0 for a key that the attempt has written. Writes are buffered until the
@@ -77,12 +78,12 @@ import org.jspecify.annotations.Nullable;
  *       increments or appends to another key, or changes the key in both branches.
  * </ul>
  */
-public final class Tx implements ReadView {
+public sealed class Tx implements ReadView permits OpenTx {
   private final ReadSet reads;
   private final WriteSet writes;
   private final Calls calls;
 
-  /** Null if this attempt implements a plain call, such as the update of a map. */
+  /** Null unless this is an attempt of {@link KvClient#transact}. */
   private final @Nullable PlainCallRule rule;
 
   /** The function's thread; null once the function has returned. */
@@ -321,7 +322,7 @@ public final class Tx implements ReadView {
    */
   public <R extends @Nullable Object> R outside(Supplier<? extends R> plainCalls) {
     requireNonNull(plainCalls, "plainCalls");
-    checkOwner();
+    checkUsable();
     return rule == null ? plainCalls.get() : rule.outside(plainCalls);
   }
 
@@ -361,15 +362,17 @@ public final class Tx implements ReadView {
             });
   }
 
-  private void checkOwner() {
+  /** Throws unless the current thread may use the attempt now. */
+  void checkUsable() {
     if (!Thread.currentThread().equals(owner)) {
       throw new IllegalStateException(
           "a Tx can be used only by the thread of its function, until that returns");
     }
   }
 
-  private <R> R call(Supplier<R> step) {
-    checkOwner();
+  /** Runs a read or a write. If that fails, so does the attempt. */
+  <R> R call(Supplier<R> step) {
+    checkUsable();
     throwIfFailed();
     try {
       R result = step.get();

@@ -103,6 +103,11 @@ final class TxDeadline {
     return conflict == null;
   }
 
+  /** Returns the subject of the last conflict. */
+  String lastConflict() {
+    return lastConflict;
+  }
+
   boolean isOutcomeUnknown() {
     return isOutcomeUnknown;
   }

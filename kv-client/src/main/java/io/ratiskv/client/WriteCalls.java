@@ -166,7 +166,7 @@ final class WriteCalls {
    * @return null if it was applied
    */
   @Nullable TxConflict commitInEpoch(Kind kind, Transaction parts, long epoch, Runnable onQueued) {
-    // Inside the function of transact, only an update of a map can get here.
+    // Inside the function of transact, only an update of a map or an OpenTx can get here.
     Write write = prepare(operation(parts), /* isMapUpdate= */ true);
     PendingWrite call = write.call;
     if (parts.getWhenCount() > 0) {

@@ -33,6 +33,8 @@ class PublicApiTest {
           Change.class,
           Mirror.class,
           Tx.class,
+          OpenTx.class,
+          ConflictException.class,
           TxMap.class,
           ReadView.class,
           ReadMap.class,

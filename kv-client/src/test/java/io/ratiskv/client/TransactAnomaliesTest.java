@@ -11,10 +11,13 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Provokes each classic anomaly, by letting a rival commit in the middle of a first attempt. */
+@ParameterizedClass(name = "with {0}")
+@ValueSource(strings = {"transact", "begin"})
 class TransactAnomaliesTest {
   private static final KeyRange ROOM = KeyRange.prefix("room/");
 
@@ -25,7 +28,12 @@ class TransactAnomaliesTest {
   /** What all attempts have seen, including those that were retried. */
   private final List<String> seen = new ArrayList<>();
 
+  private final boolean usesBegin;
   private int attempts;
+
+  TransactAnomaliesTest(String method) {
+    usesBegin = method.equals("begin");
+  }
 
   private KvClient client() {
     return KvClient.builder()
@@ -37,12 +45,27 @@ class TransactAnomaliesTest {
 
   private void run(Consumer<Tx> function) {
     attempts = 0;
-    kv.transact(
+    transact(
         tx -> {
           attempts++;
           function.accept(tx);
           return null;
         });
+  }
+
+  private <R> R transact(Function<Tx, R> function) {
+    if (!usesBegin) {
+      return kv.transact(function);
+    }
+    while (true) {
+      try (OpenTx tx = kv.begin()) {
+        R result = function.apply(tx);
+        tx.commit();
+        return result;
+      } catch (ConflictException e) {
+        assertThat(attempts).isLessThan(10);
+      }
+    }
   }
 
   private void meanwhile(Consumer<Tx> function) {

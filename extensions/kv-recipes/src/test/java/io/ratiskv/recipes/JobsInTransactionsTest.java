@@ -1,12 +1,15 @@
 package io.ratiskv.recipes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.ratiskv.client.ConflictException;
 import io.ratiskv.client.KeySelector;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.OpenTx;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.testing.Slow;
 import java.lang.reflect.Field;
@@ -106,6 +109,31 @@ class JobsInTransactionsTest {
             });
       }
       assertThat(queue.size()).isOne();
+    }
+  }
+
+  @Slow
+  @Test
+  void anOpenTransactionFinishesAndAddsJobsOnlyIfItCommits(@TempDir Path directory)
+      throws Exception {
+    try (OneServer server = new OneServer(directory, config -> config);
+        KvClient kv = server.client().build()) {
+      KvWorkQueue orders = new KvWorkQueue(kv, "orders", TTL);
+      KvWorkQueue mail = new KvWorkQueue(kv, "mail", TTL);
+      orders.add("pears");
+      try (KvWorkQueue.Job job = orders.take();
+          OpenTx first = kv.begin();
+          OpenTx second = kv.begin()) {
+        job.finish(first);
+        mail.add(first, "shipped");
+        job.finish(second);
+        mail.add(second, "shipped again");
+
+        first.commit();
+        assertThatThrownBy(second::commit).isInstanceOf(ConflictException.class);
+      }
+      assertThat(orders.size()).isZero();
+      assertThat(mail.size()).isOne();
     }
   }
 }

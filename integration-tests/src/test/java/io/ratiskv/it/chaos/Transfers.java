@@ -10,6 +10,7 @@ import io.ratiskv.client.LabNetwork;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.chaos.Coverage.Event;
+import io.ratiskv.it.check.RecordedTx;
 import io.ratiskv.it.check.RecordedView;
 import io.ratiskv.it.check.Token;
 import io.ratiskv.it.check.TransactionChecker;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -32,7 +34,7 @@ import java.util.stream.Stream;
  * missing account has a balance of 0 and money is only moved, so the balances always sum to 0.
  *
  * <p>After each transfer, a client runs one of the {@link TxWorkloads}, on these accounts or on
- * lists. Then it audits both in a snapshot.
+ * lists, alternately with {@code transact} and {@code begin}. Then it audits both in a snapshot.
  */
 final class Transfers implements AutoCloseable {
   private static final int CLIENTS = 3;
@@ -86,12 +88,15 @@ final class Transfers implements AutoCloseable {
             coverage.count(Event.CONFLICT);
           }
           String element = Token.of(client, number);
-          history.transact(
-              kv,
-              mark,
+          Consumer<RecordedTx> workload =
               random.nextBoolean()
                   ? tx -> TxWorkloads.bank(tx, ACCOUNTS, NAMES.size(), random)
-                  : tx -> TxWorkloads.listAppend(tx, ALL + "list/", element, random));
+                  : tx -> TxWorkloads.listAppend(tx, ALL + "list/", element, random);
+          if (number % 2 == 0) {
+            history.transact(kv, mark, workload);
+          } else {
+            history.beginAndCommit(kv, mark, workload);
+          }
           history.snapshot(kv, view -> audit(view, random));
           coverage.count(Event.SNAPSHOT_READ);
         } catch (KvException e) {

@@ -1,7 +1,9 @@
 package io.ratiskv.it.check;
 
+import io.ratiskv.client.ConflictException;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
+import io.ratiskv.client.OpenTx;
 import io.ratiskv.client.Outcome;
 import io.ratiskv.client.TransactionParts;
 import io.ratiskv.client.TransactionResult;
@@ -144,12 +146,37 @@ public final class TransactionHistory {
       throw e;
     } finally {
       for (int i = 0; i < attempts.size(); i++) {
-        Status status = i == attempts.size() - 1 ? last : Status.FAIL;
-        long end = status == Status.OK ? nowNanos() : Operation.NEVER;
-        if (attempts.get(i).getThenCount() > 0) {
-          add(new Commit(attempts.get(i), call, end, status, null));
-        }
+        addWrites(attempts.get(i), call, i == attempts.size() - 1 ? last : Status.FAIL);
       }
+    }
+  }
+
+  /**
+   * Runs a function once, between {@code begin} and the commit. If it writes, it also puts a key
+   * that starts with {@code mark}.
+   */
+  public void beginAndCommit(KvClient kv, String mark, Consumer<RecordedTx> function) {
+    long call = nowNanos();
+    Transaction writes = Transaction.getDefaultInstance();
+    Status status = Status.FAIL;
+    try (OpenTx tx = kv.begin()) {
+      writes = attempt(new RecordedTx(tx), mark + "/0", function);
+      tx.commit();
+      status = Status.OK;
+    } catch (ConflictException expected) {
+      // The checker verifies that nothing was written.
+    } catch (KvException e) {
+      status = e.outcome() == Outcome.NOT_APPLIED ? Status.FAIL : Status.INFO;
+      throw e;
+    } finally {
+      addWrites(writes, call, status);
+    }
+  }
+
+  private void addWrites(Transaction writes, long callNanos, Status status) {
+    if (writes.getThenCount() > 0) {
+      long end = status == Status.OK ? nowNanos() : Operation.NEVER;
+      add(new Commit(writes, callNanos, end, status, null));
     }
   }
 
