@@ -16,17 +16,19 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads and writes of one attempt of {@link KvClient#transact}.
+ * The reads and writes of one attempt of {@link KvClient#transact}. {@link OpenTx} describes what
+ * differs for {@link KvClient#begin}.
  *
  * <p>All reads show the same state of the cluster, plus this attempt's own writes. They report no
  * expiry, and version 0 for a key that the attempt has written. Writes are buffered until the
  * function returns. Arrays are copied, and strings are encoded as UTF-8.
  *
- * <p>The keys read, the scans and the writes number at most 1,024 together; a put with an expiry
- * counts twice. The writes and the names of the keys read have at most about 1 MiB together, and
- * those names half as much in a transaction that scans. An increment or append through a map counts
- * twice if it sets or removes an expiry. Near the limit, the commit first looks up which keys have
- * one to remove, so an expiry that is set at that very moment remains.
+ * <p>The keys of gets, the scanned ranges and the writes number at most 8,192 together, or 1,024
+ * below feature level 8; a put with an expiry counts twice. The writes and the names of the keys
+ * read have at most about 1 MiB together, and those names half as much in a transaction that scans
+ * or gets more than 1,024 keys. An increment or append through a map counts twice if it sets or
+ * removes an expiry. If the count could exceed 1,024, the commit first looks up which keys have one
+ * to remove, so an expiry that is set at that very moment remains.
  *
  * <p>Once a method has thrown a {@link KvException}, or the exception that signals a conflict, the
  * attempt cannot commit, even if the function catches it. Every method throws {@link
@@ -49,6 +51,10 @@ import org.jspecify.annotations.Nullable;
  *       and a count reads none. This includes stale reads, read views, mirrors, and the read in a
  *       method such as {@link KvMap#computeIfAbsent}. An attempt remembers the last 10,000 keys of
  *       plain gets, and the last 10,000 of plain scans.
+ *   <li>A read of the transaction does not excuse a plain read that saw another version of the key.
+ *       Versions are not compared if a plain call has written the key since, if a scan returned no
+ *       value for it, or if the plain read found a newer value than the transaction, which then
+ *       conflicts.
  *   <li>An increment or append of the transaction overwrites nothing.
  * </ul>
  *
@@ -72,12 +78,12 @@ import org.jspecify.annotations.Nullable;
  *       increments or appends to another key, or changes the key in both branches.
  * </ul>
  */
-public final class Tx implements ReadView {
+public sealed class Tx implements ReadView permits OpenTx {
   private final ReadSet reads;
   private final WriteSet writes;
   private final Calls calls;
 
-  /** Null if this attempt implements a plain call, such as the update of a map. */
+  /** Null unless this is an attempt of {@link KvClient#transact}. */
   private final @Nullable PlainCallRule rule;
 
   /** The function's thread; null once the function has returned. */
@@ -133,8 +139,9 @@ public final class Tx implements ReadView {
         () -> {
           keys.forEach(key -> OperationFactory.checkKey(key, "key"));
           List<ByteString> names = keys.stream().map(ByteString::copyFrom).toList();
-          plainReads().addKeys(names);
-          reads.load(names.stream().filter(writes::dependsOnStored).toList());
+          List<ByteString> stored = names.stream().filter(writes::dependsOnStored).toList();
+          reads.load(stored);
+          stored.forEach(key -> plainReads().addVersion(key, reads.versionOf(key)));
           return names.stream().map(this::loaded).toList();
         });
   }
@@ -153,8 +160,9 @@ public final class Tx implements ReadView {
    * Returns the entries of a scan. A key that another writer adds, changes or deletes in the
    * scanned part of the range is a conflict.
    *
-   * @throws LimitExceededException if the attempt exceeds 100 scans, 10,000 distinct keys read, or
-   *     16 MiB scanned
+   * @throws LimitExceededException if the attempt exceeds 128 distinct ranges, 10,000 distinct keys
+   *     read, or 16 MiB scanned. Overlapping ranges count as one, and so do consecutive pages of a
+   *     range
    * @throws RefusedException below feature level 6, either here or from the commit
    */
   @Override
@@ -314,7 +322,7 @@ public final class Tx implements ReadView {
    */
   public <R extends @Nullable Object> R outside(Supplier<? extends R> plainCalls) {
     requireNonNull(plainCalls, "plainCalls");
-    checkOwner();
+    checkUsable();
     return rule == null ? plainCalls.get() : rule.outside(plainCalls);
   }
 
@@ -354,22 +362,24 @@ public final class Tx implements ReadView {
             });
   }
 
-  private void checkOwner() {
+  /** Throws unless the current thread may use the attempt now. */
+  void checkUsable() {
     if (!Thread.currentThread().equals(owner)) {
       throw new IllegalStateException(
           "a Tx can be used only by the thread of its function, until that returns");
     }
   }
 
-  private <R> R call(Supplier<R> step) {
-    checkOwner();
+  /** Runs a read or a write. If that fails, so does the attempt. */
+  <R> R call(Supplier<R> step) {
+    checkUsable();
     throwIfFailed();
     try {
       R result = step.get();
       LimitExceededException.check(
           LimitMessages.OPERATIONS,
           (long) reads.size() + writes.size(),
-          Limits.MAX_BATCH_OPERATIONS);
+          Limits.MAX_TRANSACTION_PARTS);
       return result;
     } catch (KvException | TxConflict e) {
       failure = e;

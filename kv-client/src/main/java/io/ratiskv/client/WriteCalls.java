@@ -108,11 +108,6 @@ final class WriteCalls {
     Transaction parts = transaction.parts();
     List<Operation.Kind> then = kinds(parts.getThenList());
     List<Operation.Kind> otherwise = kinds(parts.getOtherwiseList());
-    long reserved = SelectorCost.of(parts);
-    if (reserved > Limits.MAX_TRANSACTION_READ_BYTES) {
-      throw new LimitExceededException(
-          LimitMessages.TRANSACTION_READ, reserved, Limits.MAX_TRANSACTION_READ_BYTES);
-    }
     List<LeaseStep> leases = transaction.leaseSteps();
     ExecutionOrder order = transaction.executionOrder();
     Write write = prepare(operation(order.toSend(parts)), /* isMapUpdate= */ false);
@@ -137,12 +132,33 @@ final class WriteCalls {
                   result,
                   applied ? then : otherwise);
           if (plainReads != PlainReads.UNCHECKED) {
-            outcome
-                .selected()
-                .ifPresent(found -> plainReads.addKeys(List.of(ByteString.copyFrom(found.key()))));
+            recordReads(
+                applied ? parts.getThenList() : parts.getOtherwiseList(),
+                result.getNumbersList(),
+                outcome,
+                plainReads);
           }
           return outcome;
         });
+  }
+
+  /** Records what the executed branch of a plain commit has read. */
+  private static void recordReads(
+      List<Operation> branch,
+      List<Long> numbers,
+      TransactionResult outcome,
+      PlainReads plainReads) {
+    outcome
+        .selected()
+        .ifPresent(
+            found -> plainReads.addVersion(ByteString.copyFrom(found.key()), found.version()));
+    for (int i = 0; i < numbers.size(); i++) {
+      Operation part = branch.get(i);
+      if (part.getKind() == Operation.Kind.GET && part.getSuffix().isEmpty()) {
+        plainReads.addVersion(part.getKey(), numbers.get(i));
+      }
+      plainReads.forgetVersions(part);
+    }
   }
 
   /**
@@ -152,7 +168,7 @@ final class WriteCalls {
    * @return null if it was applied
    */
   @Nullable TxConflict commitInEpoch(Kind kind, Transaction parts, long epoch, Runnable onQueued) {
-    // Inside the function of transact, only an update of a map can get here.
+    // Inside the function of transact, only an update of a map or an OpenTx can get here.
     Write write = prepare(operation(parts), /* isMapUpdate= */ true);
     PendingWrite call = write.call;
     if (parts.getWhenCount() > 0) {
@@ -195,13 +211,14 @@ final class WriteCalls {
     return operation(transaction.build());
   }
 
+  /** Wraps a transaction, or throws if it fits no batch, because it would never leave the queue. */
   private static Operation operation(Transaction transaction) {
-    int parts =
-        transaction.getWhenCount() + transaction.getThenCount() + transaction.getOtherwiseCount();
-    if (parts > Limits.MAX_BATCH_OPERATIONS) {
-      throw new LimitExceededException(
-          LimitMessages.OPERATIONS, parts, Limits.MAX_BATCH_OPERATIONS);
-    }
+    LimitExceededException.check(
+        LimitMessages.TRANSACTION_READ,
+        SelectorCost.of(transaction),
+        Limits.MAX_TRANSACTION_READ_BYTES);
+    LimitExceededException.check(
+        LimitMessages.OPERATIONS, Limits.partsOf(transaction), Limits.MAX_TRANSACTION_PARTS);
     return Operation.newBuilder()
         .setKind(Operation.Kind.TRANSACTION)
         .setTransaction(transaction)
