@@ -106,6 +106,16 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: the store holds {{ $value }} bytes, over 80 % of max-data"
           description: "Run kv du to find the largest prefixes; see docs/troubleshooting.md#the-store-is-full"
+      - alert: RatisKvHeapNearlyFull
+        # The usage includes garbage, so it counts only if collections have not lowered it.
+        expr: >-
+          min_over_time(jvm_memory_used_bytes{job=~"ratis-kv.*", area="heap"}[10m]) > 0.85 * jvm_memory_max_bytes{area="heap"}
+          and on (job, instance) increase(jvm_gc_collection_seconds_count[10m]) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }}: the heap stays over 85 % full despite garbage collections"
+          description: "Raise -Xmx; see docs/troubleshooting.md#out-of-memory"
       - alert: RatisKvStoreFull
         expr: ratiskv_store_full == 1 and on (job, instance) ratiskv_role{role="leader"} == 1
         for: 1m

@@ -477,6 +477,50 @@ tests:
         eval_time: 20m
         exp_samples: []
 
+  - name: RatisKvHeapNearlyFull fires when collections leave over 85 % in use
+    interval: 1m
+    input_series:
+      - {series: 'jvm_memory_used_bytes{job="ratis-kv", instance="a", area="heap"}', values: 86+0x30}
+      - {series: 'jvm_memory_max_bytes{job="ratis-kv", instance="a", area="heap"}', values: 100+0x30}
+      - {series: 'jvm_gc_collection_seconds_count{job="ratis-kv", instance="a", gc="young"}', values: 0+1x30}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="RatisKvHeapNearlyFull", alertstate="firing"})
+        eval_time: 20m
+        exp_samples: [{labels: '{}', value: 1}]
+
+  - name: RatisKvHeapNearlyFull stays quiet when collections free the heap
+    interval: 1m
+    input_series:
+      - {series: 'jvm_memory_used_bytes{job="ratis-kv", instance="a", area="heap"}', values: 40 95+0x7 40 95+0x7 40 95+0x7}
+      - {series: 'jvm_memory_max_bytes{job="ratis-kv", instance="a", area="heap"}', values: 100+0x30}
+      - {series: 'jvm_gc_collection_seconds_count{job="ratis-kv", instance="a", gc="young"}', values: 0+1x30}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="RatisKvHeapNearlyFull", alertstate="firing"}[20m])
+        eval_time: 20m
+        exp_samples: []
+
+  - name: RatisKvHeapNearlyFull stays quiet when an idle server has not collected its garbage
+    interval: 1m
+    input_series:
+      - {series: 'jvm_memory_used_bytes{job="ratis-kv", instance="a", area="heap"}', values: 95+0x30}
+      - {series: 'jvm_memory_max_bytes{job="ratis-kv", instance="a", area="heap"}', values: 100+0x30}
+      - {series: 'jvm_gc_collection_seconds_count{job="ratis-kv", instance="a", gc="young"}', values: 7+0x30}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="RatisKvHeapNearlyFull", alertstate="firing"}[20m])
+        eval_time: 20m
+        exp_samples: []
+
+  - name: RatisKvHeapNearlyFull stays quiet for the JVMs of other jobs
+    interval: 1m
+    input_series:
+      - {series: 'jvm_memory_used_bytes{job="shop", instance="a", area="heap"}', values: 95+0x30}
+      - {series: 'jvm_memory_max_bytes{job="shop", instance="a", area="heap"}', values: 100+0x30}
+      - {series: 'jvm_gc_collection_seconds_count{job="shop", instance="a", gc="young"}', values: 0+1x30}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="RatisKvHeapNearlyFull", alertstate="firing"}[20m])
+        eval_time: 20m
+        exp_samples: []
+
   - name: RatisKvStoreFull fires when the leader is full
     interval: 1m
     input_series:
