@@ -79,6 +79,7 @@ class RatisInternalsTest {
         util.PeerProxyMap$PeerAndProxy peer:RaftPeer
       PeerAppender
         server.leader.LogAppenderBase buffer:DataQueue
+        server.leader.InstallSnapshotRequests$Iter current:FileChunkReader
       PeerChannels
         server.RaftServerRpcWithProxy proxiesSupplier:Supplier
         util.PeerProxyMap createProxy:CheckedFunction

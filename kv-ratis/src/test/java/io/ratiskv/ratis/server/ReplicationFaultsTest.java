@@ -18,6 +18,7 @@ import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.testing.Slow;
+import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -47,14 +48,20 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogBase;
+import org.apache.ratis.server.storage.FileInfo;
+import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.util.AwaitToRun;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -158,6 +165,36 @@ class ReplicationFaultsTest extends ScriptedLeader {
     assertThat(leader.submit(new EntryMessage(empty, EntryListener.NONE))).succeedsWithin(TIMEOUT);
 
     assertThatN3GetsASnapshot(leader, 2);
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void aLeaderClosesItsSnapshotAfterEachFailedTransfer() throws Exception {
+    RatisRaft leader = leadWithEntriesThatN3CannotGet();
+    Object role = RatisInternals.get(n1(), "role");
+    Object state = ((AtomicReference<?>) RatisInternals.get(role, "leaderState")).get();
+    LogAppender appender =
+        (LogAppender) ((Iterable<?>) RatisInternals.get(state, "senders")).iterator().next();
+    assertThat(appender.stopAsync()).succeedsWithin(TIMEOUT);
+    Path file = Files.write(leader.logDirectory().resolveSibling("sent"), new byte[1 << 20]);
+    SnapshotInfo snapshot = new FileListSnapshotInfo(List.of(new FileInfo(file, null)), 1, 1);
+
+    for (int transfer = 0; transfer < 10; transfer++) {
+      var unused = appender.newInstallSnapshotRequests("abandoned", snapshot).iterator().next();
+    }
+
+    assertThat(new File("/proc/self/fd").listFiles())
+        .filteredOn(descriptor -> refersTo(descriptor, file))
+        .hasSize(1);
+  }
+
+  private static boolean refersTo(File descriptor, Path file) {
+    try {
+      return Files.isSameFile(descriptor.toPath(), file);
+    } catch (IOException e) {
+      // It was closed meanwhile.
+      return false;
+    }
   }
 
   /** Elects n1 while n3 is cut off, and corrupts the first segment of its log. */

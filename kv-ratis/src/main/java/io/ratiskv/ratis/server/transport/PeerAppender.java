@@ -18,9 +18,11 @@ import io.ratiskv.ratis.server.snapshot.SnapshotChunks;
 import io.ratiskv.ratis.server.snapshot.SnapshotMembers;
 import io.ratiskv.ratis.server.snapshot.SnapshotRequests;
 import io.ratiskv.statemachine.KvStateMachine;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -65,8 +67,8 @@ final class PeerAppender extends GrpcLogAppender {
   /** The next index that the follower's latest rejection asked for. */
   private final AtomicLong requestedIndex = new AtomicLong(Long.MAX_VALUE);
 
-  /** The last transfer of a database. Ratis abandons it without notice if it fails. */
-  private @Nullable SnapshotRequests transfer;
+  /** The last transfer of a snapshot. Ratis abandons it without notice if it fails. */
+  private @Nullable AutoCloseable transfer;
 
   PeerAppender(
       RaftServer.Division division, LeaderState state, FollowerInfo follower, RaftPorts ports) {
@@ -263,8 +265,7 @@ final class PeerAppender extends GrpcLogAppender {
       if (snapshot.getFiles().isEmpty()) {
         return chunks.of(() -> beginTransfer(machine, requestId, snapshot.getTermIndex()));
       }
-      return chunks.of(
-          check.of(snapshot, machine, super.newInstallSnapshotRequests(requestId, snapshot)));
+      return chunks.of(check.of(snapshot, machine, () -> beginFileTransfer(requestId, snapshot)));
     }
     return chunks.of(super.newInstallSnapshotRequests(requestId, snapshot));
   }
@@ -273,22 +274,42 @@ final class PeerAppender extends GrpcLogAppender {
     endTransfer();
     try {
       // A notification has the same envelope as a chunk, which replaces its body.
-      transfer =
+      SnapshotRequests requests =
           new SnapshotRequests(
               machine.snapshots().open(),
               last,
               id,
               () -> newInstallSnapshotNotificationRequest(last));
-      return transfer;
+      transfer = requests;
+      return requests;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
+  private Iterator<InstallSnapshotRequestProto> beginFileTransfer(String id, SnapshotInfo file) {
+    endTransfer();
+    Iterator<InstallSnapshotRequestProto> requests =
+        super.newInstallSnapshotRequests(id, file).iterator();
+    transfer =
+        () -> {
+          if (RatisInternals.read(requests.getClass(), "current", requests)
+              instanceof Closeable reader) {
+            reader.close();
+          }
+        };
+    return requests;
+  }
+
   private void endTransfer() {
-    if (transfer != null) {
-      transfer.close();
+    AutoCloseable ended = transfer;
+    if (ended != null) {
       transfer = null;
+      try {
+        ended.close();
+      } catch (Exception e) {
+        FAILURES.warn("{}: cannot close a snapshot", getFollower().getName(), e);
+      }
     }
   }
 
