@@ -1,6 +1,7 @@
 package io.ratiskv.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.client.KvClient;
 import io.ratiskv.protocol.v1.BatchReply;
@@ -95,9 +96,10 @@ class SnapshotInstallIT {
       for (int i = 0; i < 2; i++) {
         long sent = cluster.division(cluster.leader()).getRaftLog().getNextIndex();
         for (String id : cluster.idsBut(away)) {
-          Eventually.until(
-              id + " has purged what " + away + " lacks",
-              () -> cluster.division(id).getRaftLog().getStartIndex() > sent);
+          // If a transfer has begun and hangs, a leader with RocksDB holds its log for a minute.
+          await(id + " has purged what " + away + " lacks")
+              .atMost(Eventually.TIMEOUT.plusMinutes(1))
+              .until(() -> cluster.division(id).getRaftLog().getStartIndex() > sent);
         }
       }
       cluster.heal();
