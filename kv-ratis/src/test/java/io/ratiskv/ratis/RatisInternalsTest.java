@@ -99,6 +99,11 @@ class RatisInternalsTest {
           startAsPeer(RaftPeerRole)
         server.impl.ServerState configurationManager:ConfigurationManager
         server.impl.ConfigurationManager configurations:NavigableMap
+      UnusedSegments
+        server.raftlog.segmented.SegmentedRaftLog cache:SegmentedRaftLogCache
+        server.raftlog.segmented.SegmentedRaftLogCache evictionPolicy:CacheInvalidationPolicy
+        server.raftlog.segmented.SegmentedRaftLogCache$LogSegmentList segments:List
+        server.raftlog.segmented.LogSegment entryCache:Map startIndex:long endIndex:long
       Votes
         server.impl.RaftServerImpl state:ServerState role:RoleInfo
         server.impl.ServerState grantVote(RaftPeerId) persistMetadata()

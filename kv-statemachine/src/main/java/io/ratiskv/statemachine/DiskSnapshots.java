@@ -186,7 +186,13 @@ final class DiskSnapshots implements SnapshotStorage {
 
   @Override
   public long maxRetainedEntries() {
-    return RetainedLog.MAX_ENTRIES;
+    return LogMemory.MAX_ENTRIES;
+  }
+
+  @Override
+  public long coveredIndex() {
+    SnapshotInfo sealed = database.latest();
+    return sealed == null ? -1 : sealed.getIndex();
   }
 
   /** Returns 0, because a seal writes only the changes. */

@@ -55,7 +55,6 @@ final class HeldLog {
     log.add(snapshotIndex, uncountedBytes);
     uncountedBytes = 0;
     long maxBytes = Math.min(BackupHold.MAX_BYTES, spareBytes / 4);
-    return log.purge(
-        Math.min(purgeable, log.limit(neededIndex, maxBytes, RetainedLog.MAX_ENTRIES)));
+    return log.purge(Math.min(purgeable, log.limit(neededIndex, maxBytes, LogMemory.MAX_ENTRIES)));
   }
 }

@@ -106,9 +106,10 @@ public final class KvStateMachine extends BaseStateMachine {
             ? new DiskSnapshots(
                 storage.diskCacheBytes(), policy, applying, this::slowestCommitIndex, steps, fatal)
             : new SnapshotFiles();
+    LogLimit limit = new LogLimit(policy.maxLogEntries(), files::coveredIndex, log::purge);
     this.scheduler =
         new SnapshotScheduler(
-            files, policy, applying, applied::state, this::getLastAppliedTermIndex);
+            files, policy, limit, applying, applied::state, this::getLastAppliedTermIndex);
     this.snapshots = new SnapshotAccess(files, scheduler, applied, steps, fatal);
     this.steps = steps;
     this.fatal = fatal;

@@ -34,6 +34,12 @@ public interface LogListener {
   /** Reports that the entries up to an index are applied. */
   default void applied(long index) {}
 
+  /**
+   * Deletes the segments that end at or before an index, in the background. Unlike the result of
+   * {@code takeSnapshot}, the index may be below that of the snapshot that was loaded.
+   */
+  default void purge(long index) {}
+
   /** Reports a loaded snapshot. The entries up to its index will never be applied. */
   default void snapshotLoaded(long index) {}
 }

@@ -1,14 +1,12 @@
 package io.ratiskv.statemachine;
 
-import io.ratiskv.statemachine.core.MemoryShare;
+import static io.ratiskv.statemachine.LogMemory.MAX_ENTRIES;
+
 import java.util.concurrent.locks.Lock;
 import java.util.function.LongSupplier;
 
 /** Decides how much of the {@link SealedLog} a disk engine keeps for the other members. */
 final class RetainedLog {
-  /** Ratis keeps about 290 bytes on the heap for each entry in the log. */
-  static final long MAX_ENTRIES = MemoryShare.RETAINED_LOG.bytes() / 290;
-
   private final long minBytes;
   private final Lock applying;
   private final LongSupplier slowestCommitIndex;

@@ -60,11 +60,9 @@ final class SealedLog {
       if (isBeyondLimits) {
         limit = Math.max(limit, seal.index());
       }
-      isBeyondLimits =
-          last.totalBytes() - seal.totalBytes() > maxBytes
-              || last.index() - seal.index() > maxEntries;
+      isBeyondLimits = last.totalBytes() - seal.totalBytes() > maxBytes;
     }
-    return limit;
+    return Math.max(limit, last.index() - maxEntries);
   }
 
   /** Records that the log is purged up to an index, and returns that index. */

@@ -96,7 +96,7 @@ public final class SnapshotAccess {
 
   /** Returns whether the log that is retained for one of these followers nears its entry limit. */
   public boolean isRetentionHalfUsed(Set<String> followers, long lastIndex) {
-    return retention.isHalfUsed(followers, lastIndex, storage.maxRetainedEntries());
+    return retention.isHalfUsed(followers, lastIndex, scheduler.maxRetainedEntries());
   }
 
   /** Returns the state of the storage engine. May block on the disk. */

@@ -72,6 +72,8 @@ final class SnapshotFiles implements SnapshotStorage {
    */
   private @Nullable CompletableFuture<Long> writing;
 
+  private volatile long coveredIndex = -1;
+
   private final SnapshotCounter counter = new SnapshotCounter();
   private final HeldLog held = new HeldLog();
 
@@ -149,6 +151,7 @@ final class SnapshotFiles implements SnapshotStorage {
       Files.move(corrupt.file(), aside, StandardCopyOption.REPLACE_EXISTING);
     }
     latest = info(found.file());
+    coveredIndex = oldestKept(SnapshotFile.list(snapshotDirectory()));
     held.reset(found.file().index(), segmentBytes());
     return found.loaded();
   }
@@ -343,7 +346,17 @@ final class SnapshotFiles implements SnapshotStorage {
         Files.deleteIfExists(path);
       }
     }
-    return areEnough ? files.get(KEPT - 1).index() : -1;
+    coveredIndex = oldestKept(files);
+    return areEnough ? oldestKept(files) : -1;
+  }
+
+  private static long oldestKept(List<SnapshotFile> newestFirst) {
+    return newestFirst.stream().limit(KEPT).mapToLong(SnapshotFile::index).min().orElse(-1);
+  }
+
+  @Override
+  public long coveredIndex() {
+    return coveredIndex;
   }
 
   @Override

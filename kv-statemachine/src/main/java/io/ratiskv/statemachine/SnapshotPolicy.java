@@ -10,13 +10,18 @@ package io.ratiskv.statemachine;
  * the log reaches an eighth of the last snapshot.
  *
  * @param logBytes the threshold in bytes of log entries; {@link #NEVER} for no limit
- * @param logEntries the threshold in log entries; {@link #NEVER} for no limit
+ * @param logEntries the threshold in log entries; {@link #NEVER} for no limit. The default, a
+ *     million, is lowered until the log fits into a third of the heap. Any other value applies as
+ *     it is, whatever heap the log then needs
  */
 public record SnapshotPolicy(long logBytes, long logEntries) {
   public static final long NEVER = -1;
 
   /** An idle server takes no snapshot for fewer log bytes, because replaying them is fast. */
   private static final long MIN_BYTES_WHEN_IDLE = 1 << 20;
+
+  /** The log spans two snapshot intervals, and grows further while a snapshot is written. */
+  private static final int INTERVALS = 3;
 
   /** 64 MiB or a million entries, which a restart applies within a few seconds. */
   public static final SnapshotPolicy DEFAULT = new SnapshotPolicy(64L << 20, 1_000_000);
@@ -44,7 +49,22 @@ public record SnapshotPolicy(long logBytes, long logEntries) {
    * @param snapshotBytes the length of the last snapshot; 0 if there is none
    */
   boolean isDue(long bytes, long entries, long snapshotBytes) {
-    return (reaches(bytes, logBytes) && bytes >= snapshotBytes / 2) || reaches(entries, logEntries);
+    return (reaches(bytes, logBytes) && bytes >= snapshotBytes / 2)
+        || reaches(entries, intervalEntries());
+  }
+
+  private long intervalEntries() {
+    return logEntries == DEFAULT.logEntries
+        ? Math.min(logEntries, LogMemory.MAX_ENTRIES / INTERVALS)
+        : logEntries;
+  }
+
+  /** Returns the most entries in the log: what the heap allows, unless the threshold needs more. */
+  long maxLogEntries() {
+    long interval = intervalEntries();
+    return interval == NEVER || interval > Long.MAX_VALUE / INTERVALS
+        ? Long.MAX_VALUE
+        : Math.max(LogMemory.MAX_ENTRIES, INTERVALS * interval);
   }
 
   /**

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class SnapshotScheduler {
   private final SnapshotStorage storage;
   private final SnapshotPolicy policy;
+  private final LogLimit limit;
   private final Lock applying;
   private final Supplier<KvState> state;
   private final Supplier<TermIndex> applied;
@@ -34,6 +35,9 @@ final class SnapshotScheduler {
   /** The time that applying those entries took. */
   private long nanosSince;
 
+  /** Whether the last snapshot has left too much log, as after a start with a smaller heap. */
+  private volatile boolean isLogTooLong;
+
   /** The highest snapshot index known to Ratis. A lower index must never be reported. */
   private long reported = RaftLog.INVALID_LOG_INDEX;
 
@@ -46,11 +50,13 @@ final class SnapshotScheduler {
   SnapshotScheduler(
       SnapshotStorage storage,
       SnapshotPolicy policy,
+      LogLimit limit,
       Lock applying,
       Supplier<KvState> state,
       Supplier<TermIndex> applied) {
     this.storage = storage;
     this.policy = policy;
+    this.limit = limit;
     this.applying = applying;
     this.state = state;
     this.applied = applied;
@@ -60,6 +66,7 @@ final class SnapshotScheduler {
   void loaded(long index) {
     resetCounts();
     reported = index;
+    isLogTooLong = limit.needsSnapshot(index);
   }
 
   private void resetCounts() {
@@ -116,6 +123,7 @@ final class SnapshotScheduler {
     if (!storage.isBeingWritten() && (isDue() || isRequested())) {
       begin();
     }
+    limit.enforce(applied.get().getIndex());
     if (purgeable <= reported) {
       return RaftLog.INVALID_LOG_INDEX;
     }
@@ -125,22 +133,33 @@ final class SnapshotScheduler {
 
   private boolean isDue() {
     return policy.isDue(bytesSince, entriesSince, storage.latestBytes())
+        || (isLogTooLong && entriesSince > 0)
         || nanosSince >= storage.maxReplayNanos();
   }
 
   private void begin() {
     CompletableFuture<Long> requested = request.getAndSet(null);
+    CompletableFuture<Long> taken = requested == null ? new CompletableFuture<>() : requested;
+    isLogTooLong = false;
+    var unused = taken.thenAccept(this::written);
     applying.lock();
     try {
-      storage.begin(
-          state.get(),
-          applied.get(),
-          bytesSince,
-          requested == null ? new CompletableFuture<>() : requested);
+      storage.begin(state.get(), applied.get(), bytesSince, taken);
       resetCounts();
     } finally {
       applying.unlock();
     }
+  }
+
+  /** Runs on the thread that wrote a snapshot, because no further entry may arrive. */
+  private void written(long index) {
+    isLogTooLong = limit.needsSnapshot(index);
+    limit.enforce(index);
+  }
+
+  /** Returns the most entries that the log retains for another member. Thread-safe. */
+  long maxRetainedEntries() {
+    return Math.min(limit.maxEntries(), storage.maxRetainedEntries());
   }
 
   /**

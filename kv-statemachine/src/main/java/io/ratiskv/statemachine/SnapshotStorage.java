@@ -77,6 +77,12 @@ interface SnapshotStorage extends StateMachineStorage, AutoCloseable {
   /** Returns the index up to which the log may be purged; -1 if that cannot have changed. */
   long purgeable(LogRetention retention);
 
+  /**
+   * Returns the index of the oldest snapshot that is kept, up to which no restart needs the log; -1
+   * if there is none. Thread-safe.
+   */
+  long coveredIndex();
+
   /** Returns the most entries that the log retains for another member. Thread-safe. */
   default long maxRetainedEntries() {
     return Long.MAX_VALUE;

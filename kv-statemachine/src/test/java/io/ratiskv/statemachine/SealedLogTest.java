@@ -24,7 +24,7 @@ class SealedLogTest {
 
   @Test
   void aMemberThatIsDownRetainsTheLogOnlyWithinTheLimits() {
-    assertThat(log.limit(0, 5_000, 50)).isNegative();
+    assertThat(log.limit(0, 5_000, 50)).isZero();
     assertThat(log.limit(0, 3_500, 50)).isEqualTo(20);
     assertThat(log.limit(0, 3_500, 10)).isEqualTo(40);
   }
@@ -37,7 +37,7 @@ class SealedLogTest {
     manyEntries.add(1_010, 200);
 
     assertThat(manyBytes.limit(5, 1_100, 2_000)).isEqualTo(4);
-    assertThat(manyEntries.limit(5, 1_000, 500)).isEqualTo(1_010);
+    assertThat(manyEntries.limit(5, 1_000, 500)).isEqualTo(510);
     SealedLog tooLarge = new SealedLog(0, 900);
     tooLarge.add(1_010, 200);
     assertThat(tooLarge.limit(5, 1_000, 2_000)).isEqualTo(1_010);

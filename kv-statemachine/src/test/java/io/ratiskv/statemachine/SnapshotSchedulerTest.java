@@ -19,6 +19,7 @@ class SnapshotSchedulerTest {
       new SnapshotScheduler(
           countingStorage(),
           SnapshotPolicy.DEFAULT,
+          new LogLimit(Long.MAX_VALUE, () -> -1, index -> {}),
           new ReentrantLock(),
           KvState::empty,
           () -> TermIndex.valueOf(1, 1));

@@ -317,6 +317,16 @@ public final class KvMember implements AutoCloseable {
     /**
      * Sets the listener that is called when the member stops because of a failure or cannot start.
      * It runs on the member's thread, which waits for it. Default: logs an error.
+     *
+     * <p>After an {@link OutOfMemoryError}, a restart needs free heap of twice the member's data
+     * plus 8 MiB, and the member may request garbage collections to get it. In these cases it stops
+     * permanently, so that the application keeps its memory:
+     *
+     * <ul>
+     *   <li>That much heap is not free 15 s after the application has stopped filling it.
+     *   <li>The error struck during the first start, or while it loaded the leader's snapshot.
+     *   <li>Its restarts fill the heap again.
+     * </ul>
      */
     public Builder onFailure(Consumer<MemberFailure> told) {
       listener = requireNonNull(told, "told");

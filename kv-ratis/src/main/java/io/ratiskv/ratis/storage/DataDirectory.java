@@ -315,6 +315,7 @@ public final class DataDirectory implements AutoCloseable {
     if (!storage.isOnDisk()) {
       raft.checkHeap(heapBytes);
     }
+    LongLog.fit(raft, heapBytes, storage.isOnDisk());
     raft.prepare(self, members, storage.isOnDisk());
     if (!storage.isOnDisk()) {
       raft.database().convertToFile(raft.snapshots(), heapBytes);

@@ -24,6 +24,7 @@ import java.util.Properties;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.ToLongFunction;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
@@ -245,6 +246,11 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
    *     earlier release, a later snapshot may agree with the log although an installed one did not
    */
   SupersededLog supersededLog(boolean isTrusted) throws IOException {
+    return supersededLog(ends -> isTrusted ? 0 : ends.first().getIndex() + 1);
+  }
+
+  private SupersededLog supersededLog(ToLongFunction<TreeSet<TermIndex>> keptFrom)
+      throws IOException {
     List<RaftLog.Segment> segments = RaftLog.segments(log());
     SupersededLog none = new SupersededLog(segments, 0, false);
     if (segments.isEmpty()) {
@@ -257,7 +263,7 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     }
     long neededFrom = ends.first().getIndex() + 1;
     SupersededLog found =
-        SupersededLog.find(segments, ends.last(), neededFrom, isTrusted ? 0 : neededFrom);
+        SupersededLog.find(segments, ends.last(), neededFrom, keptFrom.applyAsLong(ends));
     try {
       if (!found.isEmpty() && !files.isEmpty() && files.get(0).index() == ends.last().getIndex()) {
         files.get(0).check(steps);
@@ -267,6 +273,11 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
       // Reported by a later check, or when the snapshot is loaded.
       return none;
     }
+  }
+
+  /** Like {@link #supersededLog(boolean)}, with all segments that the newest snapshot covers. */
+  SupersededLog coveredLog() throws IOException {
+    return supersededLog(ends -> ends.last().getIndex() + 1);
   }
 
   /** Reads and checks the log without the segments that a snapshot supersedes. Changes nothing. */

@@ -268,7 +268,7 @@ public record ServerConfig(
 
   /**
    * Returns the size of a log segment: a quarter of the log between two snapshots, within 64 KiB to
-   * 32 MiB, because the log is purged in whole segments.
+   * 32 MiB, because the log is purged in whole segments. A server with a small heap uses less.
    */
   public long segmentBytes() {
     long logBytes = snapshots.logBytes();

@@ -18,8 +18,8 @@ public enum MemoryShare {
   PENDING_REQUESTS(heap -> Math.min(64L << 20, heap / 16)),
   /** The entries in flight to one follower. Further entries wait. */
   REPLICATION_WINDOW(heap -> Math.min(16L << 20, heap / 32)),
-  /** Ratis's index of the log that is kept for a lagging follower, which else gets a snapshot. */
-  RETAINED_LOG(heap -> heap / 4),
+  /** The Raft log's index and cached segments. Near it, old entries are purged despite any hold. */
+  LOG(heap -> heap / 3),
   /** The unsent changes of watches. Beyond it, the slowest watch loses its position. */
   UNSENT_CHANGES(heap -> Math.max(heap / 8, DATA.of(heap) / 4 * 3)),
   /** The maximum of {@code watch-history}. */

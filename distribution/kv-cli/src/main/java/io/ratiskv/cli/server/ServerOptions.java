@@ -86,7 +86,8 @@ public final class ServerOptions {
       defaultValue = SNAPSHOT_ENTRIES,
       description =
           "Take a snapshot and compact the log after this many log entries; at least 1. -1"
-              + " disables this trigger. Default: ${DEFAULT-VALUE}.")
+              + " disables this trigger. The default is lowered until the log fits into a third of"
+              + " the heap. Default: ${DEFAULT-VALUE}.")
   long snapshotEntries;
 
   @Option(

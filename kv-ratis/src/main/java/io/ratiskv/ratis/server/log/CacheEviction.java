@@ -20,11 +20,12 @@ final class CacheEviction extends AwaitToRun {
     this.original = original;
   }
 
-  /** Installs the workaround in a log. Idempotent. */
+  /** Installs the workaround and {@link UnusedSegments} in a log. Idempotent. */
   static void attach(RaftLog log) {
     AwaitToRun eviction = (AwaitToRun) RatisInternals.get(log, FIELD);
     if (!(eviction instanceof CacheEviction)) {
       RatisInternals.set(log, FIELD, new CacheEviction(eviction));
+      UnusedSegments.attach(log);
     }
   }
 

@@ -5,8 +5,10 @@ import io.ratiskv.statemachine.LogListener;
 import java.util.SortedMap;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Connects a state machine to its {@link PendingTruncations} and its {@link ApplyBacklog}. Every
@@ -15,6 +17,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 public final class LogWorkarounds implements LogListener {
   private final PendingTruncations truncations = new PendingTruncations();
   private final ApplyBacklog backlog = new ApplyBacklog();
+
+  /** Null before {@link #attach}. */
+  private volatile @Nullable RaftLog log;
 
   /**
    * Installs both, and {@link CacheEviction}, in a server. Idempotent.
@@ -27,6 +32,7 @@ public final class LogWorkarounds implements LogListener {
     CacheEviction.attach(server.getRaftLog());
     if (server.getStateMachine() instanceof KvStateMachine machine) {
       backlog(machine).attach(server);
+      ((LogWorkarounds) machine.logListener()).log = server.getRaftLog();
     }
   }
 
@@ -53,6 +59,15 @@ public final class LogWorkarounds implements LogListener {
   @Override
   public void applied(long index) {
     backlog.release(index);
+  }
+
+  @Override
+  public void purge(long index) {
+    RaftLog attached = log;
+    if (attached != null) {
+      // Ratis logs a failure.
+      var unused = attached.purge(index);
+    }
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.ratiskv.ratis.server.settings;
 
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.ratis.RaftConfig;
+import io.ratiskv.statemachine.LogMemory;
 import io.ratiskv.statemachine.core.MemoryShare;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,6 +43,9 @@ public final class RaftSettings {
   /** The maximum chunks in flight (1.75 MiB): one less than the limit that Ratis gets. */
   public static final int SNAPSHOT_WINDOW = 56;
 
+  /** The most entries in a message. A follower allows 4 KiB for each until it is applied. */
+  private static final int MAX_MESSAGE_ENTRIES = (int) (WINDOW_BYTES / (4 << 10));
+
   /** A century, which still fits in a {@code long} of nanoseconds. */
   private static final TimeDuration NEVER = TimeDuration.valueOf(36_500, TimeUnit.DAYS);
 
@@ -51,7 +55,7 @@ public final class RaftSettings {
    * Applies all settings but {@link #storage}, with the default election timeout.
    *
    * @param segmentBytes size of a log segment; at most the size of the log between two snapshots,
-   *     because Ratis purges whole segments
+   *     because Ratis purges whole segments. A small heap lowers it
    */
   public static void apply(RaftProperties properties, long segmentBytes) {
     electionTimeout(properties, RaftConfig.DEFAULT_ELECTION_TIMEOUT);
@@ -112,7 +116,8 @@ public final class RaftSettings {
     // a follower mistakes them for that append (NavigableIndices.alreadyExists). If the resent
     // request is longer, it acknowledges the extra entries without ever writing them.
     RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
-    RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(segmentBytes));
+    RaftServerConfigKeys.Log.setSegmentSizeMax(
+        properties, SizeInBytes.valueOf(Math.min(segmentBytes, LogMemory.MAX_SEGMENT_BYTES)));
     // Ratis extends a segment by writing zeros, and commits wait for them to reach the disk. All
     // servers do so at the same entry, so the default of 4 MiB stalls the cluster for tens of ms.
     RaftServerConfigKeys.Log.setPreallocatedSize(
@@ -120,6 +125,8 @@ public final class RaftSettings {
     // The default keeps six segments on the heap. At 32 MiB each, that is more than the data of
     // most clusters. With one, a slow follower's older entries are read from disk.
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 1);
+    // A segment that was written with a larger heap is evicted before the next one is read.
+    RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf(2 * LogMemory.MAX_SEGMENT_BYTES));
     // Otherwise one dead follower would prevent every purge. When it comes back, it gets a
     // snapshot.
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
@@ -156,10 +163,12 @@ public final class RaftSettings {
     // If this queue were full, the submitting thread, often an event loop, would wait for the disk.
     RaftServerConfigKeys.Log.setQueueByteLimit(properties, SizeInBytes.valueOf(128L << 20));
     // A follower queues a message's entries under the server's lock, which heartbeats need too. The
-    // default limit, 4096 entries, is less than one message can have.
+    // default limit, 4096 entries, is less than a few messages can have.
     RaftServerConfigKeys.Log.setQueueElementLimit(properties, Integer.MAX_VALUE);
     SizeInBytes appender = SizeInBytes.valueOf(MAX_LOG_ENTRY_BYTES);
     RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, appender);
+    // Unlimited by default. A message of 50,000 small entries would fill a follower's small heap.
+    RaftServerConfigKeys.Log.Appender.setBufferElementLimit(properties, MAX_MESSAGE_ENTRIES);
     // The write buffer must hold the largest entry and its framing.
     RaftServerConfigKeys.Log.setWriteBufferSize(
         properties, SizeInBytes.valueOf(appender.getSize() + 64));

@@ -1,0 +1,52 @@
+package io.ratiskv.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.client.KvClient;
+import io.ratiskv.ratis.RatisInternals;
+import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.testing.Slow;
+import java.util.List;
+import java.util.Map;
+import org.apache.ratis.util.AwaitToRun;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Which segments of the log stay on the heap. */
+@Slow
+class LogCacheIT {
+  private static final int SEGMENT_BYTES = 8 << 10;
+
+  @RegisterExtension
+  final KvCluster cluster =
+      KvCluster.of(
+          3, new SnapshotPolicy(SnapshotPolicy.NEVER, SnapshotPolicy.NEVER), SEGMENT_BYTES);
+
+  @Test
+  void aRestartedFollowerDoesNotKeepTheSegmentsThatItHasReplayed() throws Exception {
+    try (KvClient kv = cluster.client()) {
+      for (int i = 0; i < 20; i++) {
+        kv.put("key", new byte[SEGMENT_BYTES / 2]);
+      }
+    }
+    cluster.awaitEqualDigests();
+    String follower = cluster.followers().get(0);
+
+    cluster.restart(follower);
+    cluster.awaitEqualDigests();
+
+    Object log = cluster.division(follower).getRaftLog();
+    Object closed = RatisInternals.get(RatisInternals.get(log, "cache"), "closedSegments");
+    Eventually.eventually(
+        "the replayed segments are evicted",
+        () -> {
+          // Ratis loses a signal that arrives during an eviction.
+          ((AwaitToRun) RatisInternals.get(log, "cacheEviction")).signal();
+          assertThat((List<?>) RatisInternals.get(closed, "segments"))
+              .hasSizeGreaterThan(10)
+              .filteredOn(
+                  segment -> !((Map<?, ?>) RatisInternals.get(segment, "entryCache")).isEmpty())
+              .hasSizeLessThan(2);
+        });
+  }
+}
