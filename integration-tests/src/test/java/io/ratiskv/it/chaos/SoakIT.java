@@ -3,12 +3,15 @@ package io.ratiskv.it.chaos;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.it.chaos.Coverage.Event;
+import io.ratiskv.it.process.QuietRun;
 import io.ratiskv.testing.OnRequest;
 import io.ratiskv.testing.TestSeed;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,6 +23,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each run prints its seed. To repeat its schedule, pass that seed with {@code -Dsoak.minutes=1
  * -Dsoak.only=NAME}.
+ *
+ * <p>{@code -Dsoak.only=quiet} selects a {@link QuietRun} instead, whose length is {@code
+ * -Dsoak.entries}.
  */
 @OnRequest
 class SoakIT {
@@ -29,6 +35,13 @@ class SoakIT {
   private static final int MIN_LEADER_CHANGES = 10;
 
   @Test
+  @EnabledIfSystemProperty(named = "soak.only", matches = "quiet")
+  void smallServersLevelOffUnderAQuietLoad() throws Exception {
+    QuietRun.run(Long.getLong("soak.entries", 2_000_000), 128);
+  }
+
+  @Test
+  @DisabledIfSystemProperty(named = "soak.only", matches = "quiet")
   void theGuaranteesHoldUnderFaultsForTheWholeSoak() throws Exception {
     Duration time = Duration.ofMinutes(Long.getLong("soak.minutes", 30));
     long seed = TestSeed.next();

@@ -45,7 +45,7 @@ public final class KvProcesses implements AutoCloseable {
   private int featureLevel = FeatureLevel.NEWEST;
   private final Thread shutdownHook = new Thread(this::killAll, "processes-end");
 
-  private KvProcesses(Path folder, BiFunction<String, Path, Placement> places) {
+  KvProcesses(Path folder, BiFunction<String, Path, Placement> places) {
     this.folder = folder;
     for (String id : IDS) {
       Placement placement = places.apply(id, folder.resolve(id));
@@ -133,15 +133,21 @@ public final class KvProcesses implements AutoCloseable {
 
   /** Returns the arguments that start a server on the given data directory. */
   List<String> serverCommand(ServerProcess server, Path data) {
-    List<String> command = new ArrayList<>();
-    command.addAll(List.of("server", "--id", server.id(), "--cluster", CLUSTER));
-    command.addAll(List.of("--servers", members(), "--data", data.toString()));
-    command.add("--until-stdin-ends");
+    List<String> command = new ArrayList<>(defaultCommand(server, data));
     if (engines.of(IDS.indexOf(server.id()), server.starts()) == Engine.ROCKSDB) {
       command.addAll(List.of("--engine", "rocksdb", "--snapshot-log-bytes", SEAL_BYTES));
     } else {
       command.addAll(List.of("--snapshot-log-bytes", SNAPSHOT_BYTES));
     }
+    return command;
+  }
+
+  /** Like {@link #serverCommand}, with the default engine and snapshot settings. */
+  List<String> defaultCommand(ServerProcess server, Path data) {
+    List<String> command = new ArrayList<>();
+    command.addAll(List.of("server", "--id", server.id(), "--cluster", CLUSTER));
+    command.addAll(List.of("--servers", members(), "--data", data.toString()));
+    command.add("--until-stdin-ends");
     command.addAll(server.placement().arguments());
     return command;
   }
