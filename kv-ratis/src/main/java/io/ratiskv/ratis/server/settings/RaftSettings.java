@@ -126,7 +126,8 @@ public final class RaftSettings {
     // most clusters. With one, a slow follower's older entries are read from disk.
     RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 1);
     // A segment that was written with a larger heap is evicted before the next one is read.
-    RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf(2 * LogMemory.MAX_SEGMENT_BYTES));
+    RaftServerConfigKeys.Log.setSegmentCacheSizeMax(
+        properties, SizeInBytes.valueOf(2 * LogMemory.MAX_SEGMENT_BYTES));
     // Otherwise one dead follower would prevent every purge. When it comes back, it gets a
     // snapshot.
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
