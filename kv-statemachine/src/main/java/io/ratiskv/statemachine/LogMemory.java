@@ -16,8 +16,8 @@ public final class LogMemory {
   /** The heap that an entry takes in the cache, besides its size on disk. */
   public static final long CACHE_BYTES = 200;
 
-  /** The most entries in the log. Their index gets two thirds of the share. */
-  static final long MAX_ENTRIES = MemoryShare.LOG.bytes() / 3 * 2 / INDEX_BYTES;
+  /** The most entries in the log. Their index gets three fifths of the share. */
+  static final long MAX_ENTRIES = MemoryShare.LOG.bytes() / 5 * 3 / INDEX_BYTES;
 
   /**
    * The largest size of a segment, which one entry may exceed. In the cache, a segment of small

@@ -30,7 +30,7 @@ public final class QuietRun {
   private static final Path MEMORY = Path.of("/dev/shm");
 
   /** The heap of a server without a log, with a full watch history. */
-  private static final long SERVER_BYTES = 14 << 20;
+  private static final long SERVER_BYTES = 16 << 20;
 
   private static final long SAMPLE_ENTRIES = 30_000;
 
