@@ -79,6 +79,7 @@ class RatisInternalsTest {
         util.PeerProxyMap$PeerAndProxy peer:RaftPeer
       PeerAppender
         server.leader.LogAppenderBase buffer:DataQueue
+        server.leader.InstallSnapshotRequests$Iter current:FileChunkReader
       PeerChannels
         server.RaftServerRpcWithProxy proxiesSupplier:Supplier
         util.PeerProxyMap createProxy:CheckedFunction
@@ -98,6 +99,11 @@ class RatisInternalsTest {
           startAsPeer(RaftPeerRole)
         server.impl.ServerState configurationManager:ConfigurationManager
         server.impl.ConfigurationManager configurations:NavigableMap
+      UnusedSegments
+        server.raftlog.segmented.SegmentedRaftLog cache:SegmentedRaftLogCache
+        server.raftlog.segmented.SegmentedRaftLogCache evictionPolicy:CacheInvalidationPolicy
+        server.raftlog.segmented.SegmentedRaftLogCache$LogSegmentList segments:List
+        server.raftlog.segmented.LogSegment entryCache:Map startIndex:long endIndex:long
       Votes
         server.impl.RaftServerImpl state:ServerState role:RoleInfo
         server.impl.ServerState grantVote(RaftPeerId) persistMetadata()
