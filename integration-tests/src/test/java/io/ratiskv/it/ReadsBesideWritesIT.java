@@ -24,6 +24,7 @@ import io.ratiskv.service.security.Security;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
@@ -209,7 +210,7 @@ class ReadsBesideWritesIT {
   }
 
   private static InetSocketAddress freeAddress() {
-    return new InetSocketAddress("127.0.0.1", FreePorts.next());
+    return new InetSocketAddress(InetAddress.getLoopbackAddress(), FreePorts.next());
   }
 
   private static String http(InetSocketAddress port, String method, String body)

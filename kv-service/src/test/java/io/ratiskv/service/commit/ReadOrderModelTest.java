@@ -15,7 +15,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -60,7 +59,7 @@ class ReadOrderModelTest {
     private final List<ReadChecks.Check> checks = new ArrayList<>();
 
     /** How many calls had arrived when each step began. */
-    private final Map<CommitQueue.Step, Integer> callsBefore = new IdentityHashMap<>();
+    private final IdentityHashMap<CommitQueue.Step, Integer> callsBefore = new IdentityHashMap<>();
 
     /** The highest such number of any step that has succeeded. */
     private int provenCalls;
