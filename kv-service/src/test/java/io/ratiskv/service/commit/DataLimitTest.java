@@ -208,8 +208,8 @@ class DataLimitTest {
     LogEntry entry =
         LogEntry.newBuilder()
             .setFeatureLevel(FeatureLevel.BASIC)
-            .addCommands((client.open(1)).command())
-            .addCommands((client.put(1, 1, "k", value)).command())
+            .addCommands(client.open(1).command())
+            .addCommands(client.put(1, 1, "k", value).command())
             .build();
     state.apply(1, 1, entry.toByteArray(), EntryListener.NONE);
     return state;
