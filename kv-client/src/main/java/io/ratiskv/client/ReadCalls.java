@@ -119,8 +119,11 @@ final class ReadCalls {
   }
 
   private PendingRead ordered(PendingRead call) {
+    if (calls.readOrder() != ReadOrder.AFTER_CONTINUED_WRITES
+        || !calls.conflicts().includeAny(call.keys(), direct, call.createdNanos())) {
+      return call.inOrder(calls.readOrder());
+    }
     // Asynchronous gets must share one order, or they could overtake each other.
-    boolean isContended = direct && calls.conflicts().includeAny(call.keys(), call.createdNanos());
-    return call.inOrder(isContended ? ReadOrder.AFTER_ALL_WRITES : calls.readOrder());
+    return direct ? call.inOrder(ReadOrder.AFTER_ALL_WRITES) : call.contended();
   }
 }

@@ -259,7 +259,7 @@ final class WriteCalls {
 
   private <R> KvFuture<R> submit(Kind kind, Write write, Function<BatchResponse, R> decoder) {
     Function<BatchResponse, R> result =
-        direct && !write.conditions.isEmpty() ? recordingConflict(write, decoder) : decoder;
+        write.conditions.isEmpty() ? decoder : recordingConflict(write, decoder);
     PendingWrite call = write.call;
     PlainWrites.Sent sent = write.sent;
     if (sent == null) {
@@ -282,12 +282,14 @@ final class WriteCalls {
 
   private <R> Function<BatchResponse, R> recordingConflict(
       Write write, Function<BatchResponse, R> decoder) {
-    Thread caller = Thread.currentThread();
+    PendingWrite call = write.call;
+    // The conditions themselves would keep a second copy of their values.
+    int[] hashes =
+        write.conditions.stream().mapToInt(each -> RecentConflicts.hashOf(each, direct)).toArray();
     return response -> {
-      int position = write.call.position();
-      int failed = response.transaction(position).getFailed();
-      if (!response.isApplied(position) && failed < write.conditions.size()) {
-        calls.conflicts().add(caller, write.conditions.get(failed), System.nanoTime());
+      int failed = response.transaction(call.position()).getFailed();
+      if (!response.isApplied(call.position()) && failed < hashes.length) {
+        calls.conflicts().add(hashes[failed], System.nanoTime());
       }
       return decoder.apply(response);
     };

@@ -119,24 +119,46 @@ class ReadOrderTest {
   }
 
   @Test
-  void onlyTheThreadThatHasLostACompareAndSetWaitsForOtherWriters() {
-    Batch lost =
+  void afterALostCompareAndSetTheGetsOfThatKeyWaitForOtherWritersOnAnyThread() {
+    lose(
         inAnotherThread(
             () -> {
               kv.put("k", "v", If.version(3));
-              kv.get("k");
+              CompletableFuture.runAsync(() -> kv.get("k")).join();
               kv.get("other");
-            });
-    var failed = TransactionResult.newBuilder().setFailedVersion(4);
-    stream.reply(
-        applied(
-            lost,
-            BatchResult.newBuilder().setVersion(10).addNumbers(0).addTransactions(failed).build()));
+            }));
 
     assertThat(answerRead().getMayOvertake()).isFalse();
     assertThat(answerRead().getMayOvertake()).as("another key").isTrue();
-    CompletableFuture.runAsync(() -> kv.get("k"));
-    assertThat(answerRead().getMayOvertake()).as("another thread").isTrue();
+    kv.async().get("k");
+    assertThat(answerRead().getMayOvertake()).as("an asynchronous get").isTrue();
+  }
+
+  @Test
+  void anAsynchronousRetryWaitsForOtherWritersAndNoLaterGetOvertakesIt() {
+    var retry = kv.async().put("k", "v", If.version(3)).thenCompose(lost -> kv.async().get("k"));
+    lose(stream.takeBatch());
+    Read first = stream.takeRead();
+    kv.async().get("second");
+    Read second = stream.takeRead();
+    assertThat(List.of(first, second)).noneMatch(Read::getMayOvertake);
+    stream.reply(found(first, 0, List.of("v")));
+    assertThat(result(retry).valueAsString()).isEqualTo("v");
+
+    kv.async().get("third");
+    kv.async().withReadOrder(ReadOrder.AFTER_ABANDONED_WRITES).get("independent");
+    assertThat(answerRead().getKeys(0).toStringUtf8()).isEqualTo("independent");
+    stream.reply(found(second, 0, List.of("v")));
+
+    assertThat(answerRead().getMayOvertake()).isTrue();
+  }
+
+  private void lose(Batch batch) {
+    var failed = TransactionResult.newBuilder().setFailedVersion(4);
+    stream.reply(
+        applied(
+            batch,
+            BatchResult.newBuilder().setVersion(10).addNumbers(0).addTransactions(failed).build()));
   }
 
   private Read answerRead() {

@@ -23,6 +23,7 @@ public final class PendingRead extends PendingCall<List<ReadResult>> {
   private List<Long> knownVersions = List.of();
   private boolean skipsQuorumCheck;
   private boolean isInTransaction;
+  private boolean isContended;
   private ReadOrder order = ReadOrder.AFTER_CONTINUED_WRITES;
 
   /** The read must see its client's writes up to this ticket. Guarded by the engine's lock. */
@@ -72,6 +73,19 @@ public final class PendingRead extends PendingCall<List<ReadResult>> {
   public PendingRead inOrder(ReadOrder wanted) {
     order = wanted;
     return this;
+  }
+
+  /**
+   * Makes the read also wait for all writes that have reached the leader. It keeps its place among
+   * the reads of its order. Call it before the read is submitted. Returns this read.
+   */
+  public PendingRead contended() {
+    isContended = true;
+    return this;
+  }
+
+  boolean isContended() {
+    return isContended || order == ReadOrder.AFTER_ALL_WRITES;
   }
 
   ReadOrder order() {

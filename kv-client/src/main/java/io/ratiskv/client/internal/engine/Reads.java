@@ -80,6 +80,12 @@ final class Reads {
 
   private long lastId;
 
+  /** The last request with a contended read. While it is in flight, later ones wait as it does. */
+  private long lastContendedId;
+
+  /** The last request that waits for all writes. No later request may overtake it. */
+  private long lastWaitingId;
+
   /** Numbers the requests after {@code lastId}. Instances on one stream need disjoint IDs. */
   Reads(Completions completions, @Nullable Writes writes, Tuning tuning, long lastId) {
     this.completions = completions;
@@ -128,6 +134,11 @@ final class Reads {
     while (!backoff.isOn(now)
         && queue.isDue(inFlight.size(), oldestSentNanos(now), to.latencyNanos(), now)
         && (writes == null || writes.areAllSent(to))) {
+      boolean followsContended = inFlight.containsKey(lastContendedId);
+      if (!followsContended && inFlight.containsKey(lastWaitingId)) {
+        // If the next request waited too, a busy client would never overtake writes again.
+        return;
+      }
       long firstUnsent = writes == null ? Long.MAX_VALUE : writes.queue.firstTicket();
       List<PendingRead> reads = queue.take(read -> read.afterTicket() < firstUnsent, now);
       if (reads.isEmpty()) {
@@ -135,8 +146,10 @@ final class Reads {
       }
       int keys = 0;
       long afterTicket = 0;
+      boolean isContended = false;
       for (PendingRead read : reads) {
         keys += read.weight();
+        isContended |= writes != null && read.isContended();
         afterTicket = Math.max(afterTicket, read.afterTicket());
       }
       Request request =
@@ -148,7 +161,10 @@ final class Reads {
               Arrays.asList(new ReadResult[keys]));
       long after = writes == null || request.session == 0 ? 0 : writes.lastSequence(afterTicket);
       inFlight.put(request.id, request);
-      to.send(request.id, now, () -> message(request, reads, after));
+      boolean waits = isContended || followsContended;
+      lastContendedId = isContended ? request.id : lastContendedId;
+      lastWaitingId = waits ? request.id : lastWaitingId;
+      to.send(request.id, now, () -> message(request, reads, after, waits));
     }
   }
 
@@ -160,13 +176,14 @@ final class Reads {
    * Builds the request. The transport calls this without the lock, so it reads only immutable
    * state.
    */
-  private ClientMessage message(Request request, List<PendingRead> reads, long afterSequence) {
+  private ClientMessage message(
+      Request request, List<PendingRead> reads, long afterSequence, boolean waits) {
     Read.Builder read =
         Read.newBuilder()
             .setId(request.id)
             .setSession(request.session)
             .setAfterSequence(afterSequence)
-            .setMayOvertake(writes != null && reads.get(0).order() != ReadOrder.AFTER_ALL_WRITES);
+            .setMayOvertake(writes != null && !waits);
     reads.forEach(call -> read.addAllKeys(call.keys()));
     if (reads.stream().anyMatch(PendingRead::knowsVersions)) {
       reads.forEach(call -> read.addAllKnownVersions(call.knownVersions()));
