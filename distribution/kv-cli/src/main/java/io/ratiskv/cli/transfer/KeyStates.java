@@ -5,6 +5,7 @@ import io.ratiskv.client.GetResult;
 import io.ratiskv.client.KvClient;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
@@ -40,6 +41,7 @@ final class KeyStates {
   private final UndoPlan plan;
   private final State[] states;
   private final long[] versions;
+  private final BitSet hasTtl = new BitSet();
   private boolean undoesAny;
 
   KeyStates(KvClient kv, UndoPlan plan) {
@@ -59,14 +61,14 @@ final class KeyStates {
   boolean check(UndoSteps steps, UndoRecord record, IntConsumer progress) {
     read(IntStream.range(0, plan.keys()).toArray(), progress);
     // Read last, the record covers all that a concurrent run has done to those keys.
-    Position done = record.read();
+    Position done = record.read(early -> states[early] = State.HANDLED);
     for (int key : steps.keys(0, done.keys()).toArray()) {
       boolean isUntouched = isDamaged(key) && versions[key] != 0;
       boolean mayBeSkipped =
           of(key) == State.LEASED || (done.hasSkipped() && of(key) == State.CHANGED);
       states[key] = isUntouched || mayBeSkipped ? of(key) : State.HANDLED;
     }
-    undoesAny |= done.keys() > 0;
+    undoesAny |= count(State.HANDLED) > 0;
     return countChanged() == 0 && !done.hasSkipped();
   }
 
@@ -83,6 +85,7 @@ final class KeyStates {
       for (GetResult current : kv.getAllBinary(names)) {
         int key = keys[start++];
         versions[key] = current.version();
+        hasTtl.set(key, current.expiresAfter().isPresent());
         states[key] = judge(key, current);
         if (isDamaged(key) && plan.lacksEarlierValue(key)) {
           plan.takeEarlierValue(key, current.value());
@@ -107,12 +110,8 @@ final class KeyStates {
     if (isAsLeft) {
       return State.DAMAGED;
     }
-    boolean isBack =
-        shouldExist
-            && current.found()
-            && current.expiresAfter().isPresent() == plan.hadTtl(key)
-            && plan.isEarlierValue(key, current.value());
-    return isBack ? State.BACK : State.CHANGED;
+    boolean isAlike = shouldExist && current.found() && hasTtl.get(key) == plan.hadTtl(key);
+    return isAlike && plan.isEarlierValue(key, current.value()) ? State.BACK : State.CHANGED;
   }
 
   State of(int key) {
@@ -125,6 +124,10 @@ final class KeyStates {
 
   boolean isDamaged(int key) {
     return states[key] == State.DAMAGED;
+  }
+
+  int growthBytes(int key) {
+    return plan.growthBytes(key, plan.ttlMillis(key) <= 0, hasTtl.get(key));
   }
 
   /** A key that is back counts as changed, unless the undo writes no key at all. */

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.concurrent.Callable;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -78,8 +79,11 @@ public final class UndoCommand implements Callable<Integer> {
     if (isInput && shell.inputIsTerminal()) {
       throw rejected("specify a file, or pipe the output of 'kv history --json'", null);
     }
-    try (EarlierValues values = new EarlierValues()) {
-      return undo(plan(isInput, name, values), name).number();
+    Progress progress = new Progress(shell, lines -> "validated " + lines + " lines so far");
+    try (EarlierValues values = new EarlierValues();
+        InputStream file = isInput ? null : Files.newInputStream(path);
+        Reader text = TextFile.openOnce(file == null ? shell.in() : file, e -> notText(name, e))) {
+      return undo(new UndoPlan(text, values, progress), name).number();
     } catch (TemporaryFileException e) {
       throw rejected(String.valueOf(e.getMessage()), e);
     } catch (BadFileException e) {
@@ -94,14 +98,6 @@ public final class UndoCommand implements Callable<Integer> {
           "the keys do not fit in a heap of %d MiB. Set -Xmx in KV_JAVA_OPTS, and run the undo again"
               .formatted(Runtime.getRuntime().maxMemory() >> 20),
           e);
-    }
-  }
-
-  private UndoPlan plan(boolean isInput, String name, EarlierValues values) throws IOException {
-    Progress progress = new Progress(shell, lines -> "validated " + lines + " lines so far");
-    try (InputStream file = isInput ? null : Files.newInputStream(path);
-        Reader text = TextFile.openOnce(file == null ? shell.in() : file, e -> notText(name, e))) {
-      return new UndoPlan(text, values, progress);
     }
   }
 
@@ -135,7 +131,7 @@ public final class UndoCommand implements Callable<Integer> {
 
   private ExitCode restore(UndoPlan plan, UndoSteps steps, KeyStates states, UndoRecord record) {
     boolean isUnchanged = states.check(steps, record, progress("checked", plan.keys()));
-    UndoReport report = new UndoReport(shell, plan, states);
+    UndoReport report = new UndoReport(shell, plan, states, new HashSet<>());
     report.listChanged();
     if (!isUnchanged && !skipsChanged) {
       report.summarize(dryRun ? "would be restored" : "could be restored");

@@ -1,5 +1,7 @@
 package io.ratiskv.cli.transfer;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.transfer.UndoPass.Stopped;
 import io.ratiskv.cli.transfer.UndoRecord.Position;
@@ -14,26 +16,26 @@ import io.ratiskv.client.Transaction;
 import io.ratiskv.client.TransactionResult;
 import io.ratiskv.statemachine.DurableFiles;
 import java.io.IOException;
-import java.io.RandomAccessFile;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.CompletionException;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps an {@link UndoRecord} in a local file, which is locked while it is in use. A file cannot
  * change atomically with a commit. So it gets the commit's request ID first, and after a crash the
- * servers resolve that ID. Not thread-safe.
+ * servers resolve that ID. A line feed marks a commit as applied. Not thread-safe.
  */
 final class UndoFile {
   private final Shell shell;
   private final Path path;
-  private @Nullable RandomAccessFile file;
+  private @Nullable FileChannel file;
   private @Nullable RequestId nextId;
-  private Position position = Position.START;
-
-  /** Whether the file may know more than {@link #position}. */
-  private boolean isInDoubt = true;
+  private long appliedBytes;
 
   UndoFile(Shell shell, String id) {
     this.shell = shell;
@@ -42,103 +44,107 @@ final class UndoFile {
     path = Path.of(Files.isWritable(Path.of(home)) ? home : temporary, ".kv_undo_" + id);
   }
 
-  Position read(KvClient kv, int allKeys) {
-    if (!Files.exists(path)) {
-      return position;
-    }
+  Position read(KvClient kv, int allKeys, IntConsumer earlyKeys) {
+    Position position = Position.START;
     try {
-      String line = open().readLine();
-      String[] fields = (line == null ? position.text() : line).split(",", 3);
-      position = Position.parse(fields[0], allKeys, path.toString());
-      Resolution last = fields.length < 3 ? null : kv.resolve(RequestId.parse(fields[2]));
-      if (last instanceof Resolution.Applied) {
-        position = Position.parse(fields[1], allKeys, path.toString());
+      var all = Files.exists(path) ? Channels.newInputStream(open()).readAllBytes() : new byte[0];
+      for (String line : new String(all, ISO_8859_1).split("(?<=\n)", -1)) {
+        String[] fields = line.split(",", -1);
+        int id = fields.length - 1;
+        // A commit whose ID is incomplete was never sent.
+        if (line.endsWith("\n") || (fields[id].matches("(.+-){3}0") && resolve(kv, fields[id]))) {
+          position = Position.parse(fields[0], allKeys, path.toString());
+          Arrays.stream(fields, 1, id).mapToInt(Integer::parseInt).forEach(earlyKeys);
+          appliedBytes += line.strip().length() + 1;
+        }
       }
-      isInDoubt = last instanceof Resolution.Lost;
     } catch (AccessDeniedException e) {
-      // The commit was another principal's.
-    } catch (IOException | IllegalArgumentException e) {
+      shell.note("warning: the last commit was another caller's, so its keys may count as changed");
+    } catch (IOException | IllegalArgumentException | IndexOutOfBoundsException e) {
       throw failed(e);
-    }
-    if (isInDoubt) {
-      shell.note("warning: the last commit's outcome is lost, so its keys may count as changed");
     }
     return position;
   }
 
-  /** Returns whether the conditions held. Between calls, the client must send no other write. */
-  boolean commit(KvClient kv, Transaction transaction, Position after) {
-    if (nextId == null) {
-      var unused = send(kv, new Transaction());
+  private boolean resolve(KvClient kv, String id) throws IOException {
+    Resolution outcome = kv.resolve(RequestId.parse(id));
+    if (outcome instanceof Resolution.Applied) {
+      write(open().size(), "\n");
+    } else if (outcome instanceof Resolution.Lost) {
+      shell.note("warning: the last commit's outcome is lost, so its keys may count as changed");
     }
+    return outcome instanceof Resolution.Applied;
+  }
+
+  boolean isEmpty() {
+    return appliedBytes == 0;
+  }
+
+  /** Returns whether the conditions held. Between calls, the client must send no other write. */
+  boolean commit(KvClient kv, Transaction transaction, Position after, int[] earlyKeys) {
+    StringBuilder line = new StringBuilder(after.text()).append(',');
+    Arrays.stream(earlyKeys).forEach(key -> line.append(key).append(','));
     try {
-      write(position.text() + "," + after.text() + "," + nextId);
+      if (file == null) {
+        DurableFiles.forceParent(Files.createFile(path));
+      }
+      if (nextId == null) {
+        var unused = send(kv, new Transaction(), "");
+      }
+      write(appliedBytes, line.toString() + nextId);
+      open().force(true);
+      boolean isApplied = send(kv, transaction, line.toString());
+      if (isApplied && isEmpty()) {
+        shell.note("the progress key was rejected, so the progress is recorded in " + path);
+      }
+      write(isApplied ? open().size() : appliedBytes, isApplied ? "\n" : "");
+      appliedBytes = open().size();
+      return isApplied;
     } catch (IOException e) {
       throw failed(e);
     }
-    boolean isApplied = send(kv, transaction);
-    if (isApplied && position.keys() == 0) {
-      shell.note("the progress key was rejected, so the progress is recorded in " + path);
-    }
-    position = isApplied ? after : position;
-    return isApplied;
   }
 
-  private boolean send(KvClient kv, Transaction transaction) {
-    isInDoubt = true;
+  private boolean send(KvClient kv, Transaction transaction, String line) throws IOException {
+    nextId = null;
     KvFuture<TransactionResult> result = kv.async().commit(transaction);
-    try {
-      boolean isApplied = result.join().applied();
-      RequestId id = result.requestId().orElseThrow();
-      nextId = new RequestId(id.epoch(), id.session(), id.sequence() + 1, 0);
-      isInDoubt = false;
-      return isApplied;
-    } catch (CompletionException e) {
-      if (e.getCause() instanceof KvException failure) {
-        isInDoubt = failure.outcome() != Outcome.NOT_APPLIED;
-        throw failure;
-      }
+    if (result.handle((reply, failure) -> failure).join() instanceof KvException e) {
+      // The predicted ID is wrong if the client has just replaced its session.
+      boolean isInDoubt = e.outcome() != Outcome.NOT_APPLIED && !line.isEmpty();
+      write(appliedBytes, isInDoubt ? line + result.requestId().orElseThrow() : "");
       throw e;
     }
+    RequestId id = result.requestId().orElseThrow();
+    nextId = new RequestId(id.epoch(), id.session(), id.sequence() + 1, 0);
+    return result.join().applied();
   }
 
-  private RandomAccessFile open() throws IOException {
-    file = new RandomAccessFile(path.toFile(), "rwd");
-    if (file.getChannel().tryLock() == null) {
-      isInDoubt = true;
-      throw new Stopped("another undo of these lines is running");
+  private FileChannel open() throws IOException {
+    if (file == null) {
+      var opened = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
+      if (opened.tryLock() == null) {
+        opened.close();
+        throw new Stopped("another undo of these lines is running");
+      }
+      file = opened;
     }
     return file;
   }
 
-  /** Replaces the first line. That is atomic, because it is shorter than a sector. */
-  private void write(String line) throws IOException {
-    if (file == null) {
-      DurableFiles.forceParent(Files.createFile(path));
-      file = open();
-    }
-    file.seek(0);
-    file.writeBytes(line + "\n");
+  /** Replaces the rest of the file. */
+  private void write(long offset, String text) throws IOException {
+    Channels.newOutputStream(open().truncate(offset)).write(text.getBytes(ISO_8859_1));
   }
 
   private Stopped failed(Exception cause) {
     return new Stopped("cannot keep the record of this undo in " + path + ": " + cause);
   }
 
-  /** Makes {@link #close} delete the file. */
-  void clear() {
-    position = Position.START;
-    isInDoubt = false;
-  }
-
-  /** Stores a known outcome, which the servers would forget, and deletes an empty record. */
-  void close() {
-    try (RandomAccessFile opened = file) {
-      if (opened != null && !isInDoubt) {
-        write(position.text());
-        if (position.keys() == 0) {
-          Files.delete(path);
-        }
+  /** Unlocks the file, and deletes it if the undo is complete or the file is empty. */
+  void close(boolean isComplete) {
+    try (FileChannel opened = file) {
+      if (opened != null && opened.isOpen() && (isComplete || opened.size() == 0)) {
+        Files.delete(path);
       }
     } catch (IOException e) {
       shell.note("warning: " + failed(e).getMessage());

@@ -2,13 +2,12 @@ package io.ratiskv.cli.transfer;
 
 import io.ratiskv.cli.transfer.KeyStates.State;
 import io.ratiskv.cli.transfer.UndoRecord.Position;
-import io.ratiskv.client.Expiry;
-import io.ratiskv.client.If;
-import io.ratiskv.client.Transaction;
-import io.ratiskv.protocol.Limits;
+import io.ratiskv.client.LimitExceededException;
+import io.ratiskv.client.Outcome;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 
 /**
  * Restores the damaged keys of an {@link UndoPlan}, with conditional transactions of whole {@link
@@ -41,64 +40,62 @@ record UndoPass(
 
   /** Handles all keys. Throws the exception of a failed call. */
   void run() {
+    restoreFrom(0, false);
+  }
+
+  /** An <i>early</i> sweep takes only the steps that free space, ahead of a rejected commit. */
+  private void restoreFrom(int first, boolean isEarly) {
     boolean hasSkipped = false;
-    for (int start = 0; start < plan.keys(); ) {
-      int end = endOfCommit(start);
-      int[] keys = steps.keys(start, end).filter(states::isDamaged).toArray();
+    for (int start = first, rejected = -1; start < plan.keys(); ) {
+      IntStream.Builder keys = IntStream.builder();
+      int end = fillCommit(start, isEarly, keys);
       hasSkipped |= steps.keys(start, end).anyMatch(states::isChanged);
-      Position after = new Position(end, hasSkipped);
-      Duration scaled = commitTimeout(timeout, Arrays.stream(keys).map(plan::commitBytes).sum());
-      if (keys.length == 0 || record.commit(() -> transaction(keys), after, scaled)) {
-        Arrays.stream(keys).forEach(key -> states.set(key, State.RESTORED));
-        progress.accept(keys.length);
-        start = end;
-      } else {
-        // A failed condition means that a key has just changed, so the next round excludes it.
-        states.read(keys, read -> {});
-        Arrays.stream(keys).filter(states::isChanged).forEach(onChanged);
+      Position after = isEarly ? Position.START : new Position(end, hasSkipped);
+      try {
+        start = commit(keys.build().toArray(), after) ? end : start;
+      } catch (LimitExceededException e) {
+        if (isEarly || start == rejected || e.outcome() != Outcome.NOT_APPLIED) {
+          throw e;
+        }
+        rejected = start;
+        restoreFrom(end, true);
       }
     }
   }
 
-  private int endOfCommit(int start) {
+  /** Passes on the keys of the next commit, and returns the position after them. */
+  private int fillCommit(int start, boolean isEarly, IntConsumer commit) {
     int end = start;
-    for (long parts = 0, bytes = 0; end < plan.keys(); ) {
-      int[] step = steps.stepAt(end);
-      boolean isFirst = parts == 0;
-      for (int key : step) {
-        if (states.isDamaged(key)) {
-          parts += plan.commitParts(key);
-          bytes += plan.commitBytes(key);
-          if (!isFirst && (bytes > USUAL_COMMIT_BYTES || !steps.fits(parts, bytes))) {
-            return end;
-          }
+    for (long parts = 0, bytes = 0; end < plan.keys(); end = steps.endOfStep(end)) {
+      int[] keys = steps.keys(end, steps.endOfStep(end)).filter(states::isDamaged).toArray();
+      if (isEarly ? Arrays.stream(keys).map(states::growthBytes).sum() < 0 : keys.length > 0) {
+        boolean isFirst = parts == 0;
+        parts += Arrays.stream(keys).map(plan::commitParts).sum();
+        bytes += Arrays.stream(keys).map(plan::commitBytes).sum();
+        if (!isFirst && (bytes > USUAL_COMMIT_BYTES || !steps.fits(parts, bytes))) {
+          break;
         }
+        Arrays.stream(keys).forEach(commit);
       }
-      end += step.length;
     }
     return end;
+  }
+
+  private boolean commit(int[] keys, Position after) {
+    Duration scaled = commitTimeout(timeout, Arrays.stream(keys).map(plan::commitBytes).sum());
+    if (keys.length == 0 || record.commit(keys, after, scaled)) {
+      Arrays.stream(keys).forEach(key -> states.set(key, State.RESTORED));
+      progress.accept(keys.length);
+      return true;
+    }
+    // A failed condition means that a key has just changed, so the next round excludes it.
+    states.read(keys, read -> {});
+    Arrays.stream(keys).filter(states::isChanged).forEach(onChanged);
+    return false;
   }
 
   /** Gives a large commit more time, so that keeping keys together needs no faster link. */
   static Duration commitTimeout(Duration usual, long bytes) {
     return usual.multipliedBy(1 + (bytes - 1) / USUAL_COMMIT_BYTES);
-  }
-
-  private Transaction transaction(int[] keys) {
-    Transaction transaction = new Transaction();
-    for (int key : keys) {
-      byte[] name = plan.name(key);
-      transaction.when(name, If.version(plan.expectedVersion(key)), If.notLeased());
-      long ttlMillis = plan.ttlMillis(key);
-      if (ttlMillis <= 0) {
-        transaction.delete(name);
-      } else if (plan.hadTtl(key)) {
-        Duration ttl = Duration.ofMillis(Math.min(ttlMillis, Limits.MAX_EXPIRY_MILLIS));
-        transaction.put(name, plan.earlierValue(key), Expiry.after(ttl));
-      } else {
-        transaction.put(name, plan.earlierValue(key));
-      }
-    }
-    return transaction;
   }
 }

@@ -224,8 +224,13 @@ final class UndoPlan {
     return lasts[key].valueBytes;
   }
 
-  /** Returns what {@code max-data} counts for the key with a value of this length, or of -1. */
-  long dataBytes(int key, int valueBytes, boolean hasTtl) {
+  /** Returns what restoring a key adds to the data that {@code max-data} limits. */
+  int growthBytes(int key, boolean hasExpired, boolean hasTtlNow) {
+    long restored = hasExpired ? 0 : dataBytes(key, earlierBytes(key), hadTtl(key));
+    return (int) (restored - dataBytes(key, lastBytes(key), hasTtlNow));
+  }
+
+  private long dataBytes(int key, int valueBytes, boolean hasTtl) {
     int keyBytes = name(key).length;
     long expiryBytes = hasTtl ? KvState.expiryBytes(keyBytes) : 0;
     return valueBytes < 0 ? 0 : expiryBytes + KvState.KEY_OVERHEAD_BYTES + keyBytes + valueBytes;

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.transfer.UndoPass.Stopped;
 import io.ratiskv.client.AccessDeniedException;
+import io.ratiskv.client.Expiry;
 import io.ratiskv.client.GetResult;
 import io.ratiskv.client.If;
 import io.ratiskv.client.KvClient;
@@ -13,12 +14,13 @@ import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Outcome;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.TransactionResult;
+import io.ratiskv.protocol.Limits;
 import java.time.Duration;
 import java.util.Locale;
-import java.util.function.Supplier;
+import java.util.function.IntConsumer;
 
 /**
- * Records how far an undo has come, in a progress key that each of its commits writes. If the
+ * Commits the writes of an undo, each time with a progress key that records its position. If the
  * access rules or a full store reject that key, an {@link UndoFile} takes over. Not thread-safe.
  */
 final class UndoRecord implements AutoCloseable {
@@ -50,7 +52,7 @@ final class UndoRecord implements AutoCloseable {
 
   private final Shell shell;
   private final KvClient kv;
-  private final int allKeys;
+  private final UndoPlan plan;
   private final String key;
   private final UndoFile file;
   private Position position = Position.START;
@@ -61,8 +63,8 @@ final class UndoRecord implements AutoCloseable {
   UndoRecord(Shell shell, KvClient kv, UndoPlan plan, UndoSteps steps) {
     this.shell = shell;
     this.kv = kv;
-    allKeys = plan.keys();
-    String id = "%016x".formatted(plan.hash(steps.keys(0, allKeys).toArray()));
+    this.plan = plan;
+    String id = "%016x".formatted(plan.hash(steps.keys(0, plan.keys()).toArray()));
     key = PREFIX + id;
     file = new UndoFile(shell, id);
   }
@@ -71,13 +73,14 @@ final class UndoRecord implements AutoCloseable {
     return new String(name, ISO_8859_1).startsWith(PREFIX);
   }
 
-  /** Returns what earlier runs have done. Call it once, before any commit. */
-  Position read() {
-    position = file.read(kv, allKeys);
+  /** Returns the position of earlier runs, and passes on their early keys. Call it once, first. */
+  Position read(IntConsumer earlyKeys) {
+    position = file.read(kv, plan.keys(), earlyKeys);
     try {
       GetResult stored = kv.get(key);
       keyVersion = stored.version();
-      position = position.max(Position.parse(stored.valueAsString(position.text()), allKeys, key));
+      String text = stored.valueAsString(position.text());
+      position = position.max(Position.parse(text, plan.keys(), key));
     } catch (AccessDeniedException e) {
       isDenied = true;
     }
@@ -88,15 +91,18 @@ final class UndoRecord implements AutoCloseable {
   }
 
   /**
-   * Commits writes together with the position after them. Returns whether their conditions held.
+   * Restores keys, and records the position after them. Returns whether their conditions held.
    *
+   * @param after {@link Position#START} for early keys, which follow a commit that did not fit
    * @throws Stopped if another run has advanced the record
    */
-  boolean commit(Supplier<Transaction> writes, Position after, Duration timeout) {
+  boolean commit(int[] keys, Position after, Duration timeout) {
     KvClient timed = kv.withTimeout(timeout);
-    boolean isOnly = position.keys() == 0 && after.keys() == allKeys;
+    boolean isOnly = position.keys() == 0 && file.isEmpty() && after.keys() == plan.keys();
     Position next = position.max(after);
-    boolean isApplied = isOnly ? timed.commit(writes.get()).applied() : send(timed, writes, next);
+    int[] early = after.keys() == 0 ? keys : new int[0];
+    boolean isApplied =
+        isOnly ? timed.commit(transaction(keys)).applied() : send(timed, keys, next, early);
     if (!isApplied && !isDenied && kv.get(key).version() != keyVersion) {
       throw new Stopped("another undo of these lines has taken over");
     }
@@ -104,13 +110,13 @@ final class UndoRecord implements AutoCloseable {
     return isApplied;
   }
 
-  private boolean send(KvClient timed, Supplier<Transaction> writes, Position next) {
+  private boolean send(KvClient timed, int[] keys, Position next, int[] early) {
     if (isDenied) {
-      return file.commit(timed, writes.get(), next);
+      return file.commit(timed, transaction(keys), next, early);
     }
-    Transaction transaction = writes.get().when(key, If.version(keyVersion));
+    Transaction transaction = transaction(keys).when(key, If.version(keyVersion));
     if (isFull) {
-      boolean isApplied = file.commit(timed, transaction.delete(key), next);
+      boolean isApplied = file.commit(timed, transaction.delete(key), next, early);
       keyVersion = isApplied ? 0 : keyVersion;
       return isApplied;
     }
@@ -124,8 +130,26 @@ final class UndoRecord implements AutoCloseable {
       }
       isDenied = e instanceof AccessDeniedException;
       isFull = !isDenied;
-      return send(timed, writes, next);
+      return send(timed, keys, next, early);
     }
+  }
+
+  private Transaction transaction(int[] keys) {
+    Transaction transaction = new Transaction();
+    for (int each : keys) {
+      byte[] name = plan.name(each);
+      transaction.when(name, If.version(plan.expectedVersion(each)), If.notLeased());
+      long ttlMillis = plan.ttlMillis(each);
+      if (ttlMillis <= 0) {
+        transaction.delete(name);
+      } else if (plan.hadTtl(each)) {
+        Duration ttl = Duration.ofMillis(Math.min(ttlMillis, Limits.MAX_EXPIRY_MILLIS));
+        transaction.put(name, plan.earlierValue(each), Expiry.after(ttl));
+      } else {
+        transaction.put(name, plan.earlierValue(each));
+      }
+    }
+    return transaction;
   }
 
   /** Deletes the record of a complete undo, or warns. */
@@ -134,7 +158,7 @@ final class UndoRecord implements AutoCloseable {
       if (keyVersion != 0) {
         kv.delete(key);
       }
-      file.clear();
+      file.close(true);
     } catch (KvException e) {
       shell.note("warning: the undo is complete, but " + key + " may remain: " + e.getMessage());
     }
@@ -142,6 +166,6 @@ final class UndoRecord implements AutoCloseable {
 
   @Override
   public void close() {
-    file.close();
+    file.close(false);
   }
 }

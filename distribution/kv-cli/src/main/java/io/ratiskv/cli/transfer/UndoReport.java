@@ -5,22 +5,14 @@ import io.ratiskv.cli.console.Printable;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.transfer.KeyStates.State;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.Set;
 
-/** Prints what an undo restores and what it leaves. Not thread-safe. */
-final class UndoReport {
-  private final Shell shell;
-  private final UndoPlan plan;
-  private final KeyStates states;
-  private final Set<Long> namedVersions = new HashSet<>();
-
-  UndoReport(Shell shell, UndoPlan plan, KeyStates states) {
-    this.shell = shell;
-    this.plan = plan;
-    this.states = states;
-  }
-
+/**
+ * Prints what an undo restores and what it leaves. Not thread-safe.
+ *
+ * @param namedVersions collects the transactions that it has named
+ */
+record UndoReport(Shell shell, UndoPlan plan, KeyStates states, Set<Long> namedVersions) {
   void listChanged() {
     boolean isAnyGone = false;
     for (int key = 0; key < plan.keys(); key++) {

@@ -2,7 +2,6 @@ package io.ratiskv.cli.transfer;
 
 import io.ratiskv.protocol.Limits;
 import java.util.Arrays;
-import java.util.List;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 
@@ -20,7 +19,7 @@ final class UndoSteps {
   private static final int MAX_BYTES = Limits.MAX_BATCH_BYTES - Limits.MAX_KEY_BYTES;
 
   private final int maxParts;
-  private int[] order;
+  private final int[] order;
 
   /** A disjoint-set forest of the keys. Each tree is a step. */
   private final int[] parents;
@@ -30,14 +29,13 @@ final class UndoSteps {
     int allParts = Arrays.stream(parents).map(plan::commitParts).sum();
     maxParts = allParts <= MAX_PARTS ? MAX_PARTS : MAX_PARTS - UndoRecord.PARTS;
     joinTransactions(plan);
-    order = sort(IntStream.range(0, plan.keys()).toArray(), this::root);
-    byte[] ranks = new byte[order.length];
-    for (int start = 0; start < order.length; ) {
-      int[] step = stepAt(start);
-      ranks[root(step[0])] = (byte) growthRank(plan, step);
-      start += step.length;
+    // An estimate: the lines do not show present TTLs, or which keys will expire or be skipped.
+    int[] growth = new int[plan.keys()];
+    for (int key = 0; key < plan.keys(); key++) {
+      growth[root(key)] += plan.commitParts(key) > 0 ? plan.growthBytes(key, false, false) : 0;
     }
-    order = sort(order, key -> ranks[root(key)]);
+    int[] bySteps = sort(IntStream.range(0, plan.keys()).toArray(), this::root);
+    order = sort(bySteps, key -> 1 + Integer.signum(growth[root(key)]));
   }
 
   /** Joins widely shared keys last, so that a counter separates no record from its index entry. */
@@ -81,26 +79,6 @@ final class UndoSteps {
     return at;
   }
 
-  /**
-   * Returns a lower rank for a step that is more certain to need no space. The lines do not show
-   * whether a present value has a TTL, an earlier TTL has run out, or a key will be skipped.
-   */
-  private static int growthRank(UndoPlan plan, int[] step) {
-    boolean noneGrows = true;
-    long most = 0;
-    long likely = 0;
-    long least = 0;
-    for (int key : Arrays.stream(step).filter(each -> plan.commitParts(each) > 0).toArray()) {
-      long restored = plan.dataBytes(key, plan.earlierBytes(key), plan.hadTtl(key));
-      long growth = restored - plan.dataBytes(key, plan.lastBytes(key), false);
-      noneGrows &= growth <= 0;
-      most += growth;
-      likely += restored - plan.dataBytes(key, plan.lastBytes(key), plan.hadTtl(key));
-      least += (plan.hadTtl(key) ? 0 : restored) - plan.dataBytes(key, plan.lastBytes(key), true);
-    }
-    return List.of(noneGrows && most < 0, most <= 0, likely <= 0, least < 0, true).indexOf(true);
-  }
-
   /** A stable counting sort by a small number, which needs little heap for millions of keys. */
   private static int[] sort(int[] keys, IntUnaryOperator number) {
     int[] starts = new int[Arrays.stream(keys).map(number).max().orElse(0) + 2];
@@ -116,12 +94,12 @@ final class UndoSteps {
     return Arrays.stream(order, start, end);
   }
 
-  /** Returns the keys of the step that starts at a position. */
-  int[] stepAt(int start) {
+  /** Returns the position after the step that starts at this one. */
+  int endOfStep(int start) {
     int end = start + 1;
     while (end < order.length && root(order[end]) == root(order[start])) {
       end++;
     }
-    return Arrays.copyOfRange(order, start, end);
+    return end;
   }
 }

@@ -3,7 +3,6 @@ package io.ratiskv.cli.transfer;
 import static io.ratiskv.cli.transfer.Damage.NONE;
 import static io.ratiskv.cli.transfer.Damage.keys;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.contentOf;
 
 import io.ratiskv.cli.Run;
 import io.ratiskv.client.KeyRange;
@@ -12,8 +11,6 @@ import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
@@ -52,14 +49,8 @@ class UndoFileTest {
 
   /** Leaves the file as it is while the second commit is in flight, with an edited request ID. */
   private static void crashInSecondCommit(UnaryOperator<RequestId> edit) throws IOException {
-    List<String> contents = new ArrayList<>();
-    damage.undoWhile(
-        false,
-        commits -> {
-          damage.localRecords().forEach(file -> contents.add(contentOf(file.toFile())));
-          return commits < 2;
-        });
-    String line = contents.get(1).strip();
+    damage.interruptUndo(2);
+    String line = Files.readString(damage.localRecords().get(0)).strip();
     String id = line.substring(line.lastIndexOf(',') + 1);
     Files.writeString(
         damage.localRecords().get(0), line.replace(id, edit.apply(RequestId.parse(id)).toString()));
@@ -93,6 +84,16 @@ class UndoFileTest {
     crashInSecondCommit(id -> new RequestId(id.epoch(), id.session(), id.sequence() + 1, 0));
 
     assertFinishesFrom(340);
+  }
+
+  @Test
+  void aLineThatACrashCutOffIsReplaced() throws IOException {
+    damage.interruptUndo(1);
+    Path file = damage.localRecords().get(0);
+    Files.writeString(file, Files.readString(file) + "0000000680 0,1-");
+    damage.interruptUndo(1);
+
+    assertFinishesFrom(680);
   }
 
   @Test

@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.cli.Run;
+import io.ratiskv.client.Expiry;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.LimitExceededException;
+import io.ratiskv.client.Transaction;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -167,6 +170,60 @@ class UndoRecordTest {
       assertThat(damage.contents()).isEqualTo(JOBS);
       assertThat(damage.localRecords()).isEmpty();
     }
+  }
+
+  /** Fills the store after later damage whose undo frees space only because it added TTLs. */
+  private static Map<String, String> hideFreeSpaceBehindTtls() {
+    damage.reset();
+    damage.good(keys("a/", 0, 400, "good"));
+    damage.good(keys("b/", 0, 700, "good"));
+    Map<String, String> before = damage.contents();
+    damage.bad(keys("a/", 0, 400, "bad"));
+    damage.bad(keys("b/", 0, 700, "bad"));
+    Transaction ttls = new Transaction();
+    keys("b/", 0, 700, "")
+        .keySet()
+        .forEach(key -> ttls.expire(key, Expiry.after(Duration.ofDays(1))));
+    damage.kv.commit(ttls);
+    fillStore();
+    return before;
+  }
+
+  @Test
+  void aFullStoreIsRepairedWithSpaceThatTheLinesDoNotShowWhereverTheUndoIsInterrupted()
+      throws IOException {
+    for (int commits = 0; commits <= 5; commits++) {
+      Map<String, String> before = hideFreeSpaceBehindTtls();
+      damage.interruptUndo(commits);
+
+      Run run = damage.undo();
+
+      assertThat(run.exitCode()).as(run.err()).isZero();
+      damage.kv.deleteRange(KeyRange.prefix("other/"));
+      assertThat(damage.contents()).isEqualTo(before);
+      assertThat(damage.localRecords()).isEmpty();
+    }
+  }
+
+  @Test
+  void aKeyThatWaitedForSpaceAndWasPutBackCountsAsChanged() throws IOException {
+    Map<String, String> before = hideFreeSpaceBehindTtls();
+    damage.interruptUndo(1);
+    damage.kv.put("a/1399", "good");
+
+    assertThat(damage.undo().out()).endsWith("340 handled by an earlier run, 1 changed since\n");
+    assertThat(damage.undo("--skip-changed").exitCode()).isZero();
+    assertThat(damage.contents()).containsAllEntriesOf(before);
+  }
+
+  @Test
+  void aFullStoreNeedsNoLocalRecordIfTheLinesShowWhatFreesSpace() throws IOException {
+    damage.bad(keys("junk/", 0, 1000, "junk"));
+    fillStore();
+
+    damage.interruptUndo(1);
+
+    assertThat(damage.kv.get(progressKey()).valueAsString()).isEqualTo("0000000340 0");
   }
 
   @Test
