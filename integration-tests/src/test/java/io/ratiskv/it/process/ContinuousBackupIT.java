@@ -73,6 +73,7 @@ class ContinuousBackupIT {
   void aBackupFollowsAnUpgradeSurvivesKillsRestoresTheLostClusterAndRejectsItsSuccessor()
       throws Exception {
     servers.runFrom(Release.V0_7_0.classPath());
+    servers.runAt(Release.V0_7_0.featureLevel);
     servers.startAll();
     servers.awaitAllUp();
     KvProgram.Result tooOld = KvProgram.run(backupCommand());
@@ -80,6 +81,7 @@ class ContinuousBackupIT {
     assertThat(tooOld.output()).contains("release 0.8.0 or later");
 
     servers.runFrom(KvProgram.classPath());
+    servers.runAt(FeatureLevel.NEWEST);
     servers.runOn(Engines.MIXED);
     try (AppendLoad load = AppendLoad.start(3, servers::asyncClient);
         KvClient kv = servers.client().build()) {
