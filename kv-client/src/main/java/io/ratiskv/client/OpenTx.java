@@ -15,8 +15,8 @@ import java.util.function.Supplier;
  * KvException}, the transaction cannot commit.
  *
  * <p>Any thread may use it, and a thread may have several open. Concurrent calls wait for each
- * other, but all writes must have returned before the commit is called. Between calls it holds
- * nothing on a server and delays no other call, so an abandoned transaction is simply garbage
+ * other, so a write that races with the commit is either part of it, or throws. Between calls it
+ * holds nothing on a server and delays no other call, so an abandoned transaction is simply garbage
  * collected.
  *
  * <p>Plain calls alongside it are not checked, even in strict mode. Inside the function of {@link

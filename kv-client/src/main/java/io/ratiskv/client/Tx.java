@@ -230,17 +230,22 @@ public sealed class Tx implements ReadView permits OpenTx {
       write(() -> OperationFactory.putKeepingExpiry(key.clone(), value.clone()));
       return;
     }
-    put(key, value);
-    if (!expiry.equals(Expiry.never())) {
-      expire(key, expiry);
+    if (expiry.equals(Expiry.never())) {
+      put(key, value);
+    } else {
+      writeWithExpiry(key, expiry, () -> put(key, value));
     }
   }
 
-  /** Sets the expiry of a key that this attempt has just written. */
-  void expire(byte[] key, Expiry expiry) {
-    if (!expiry.equals(Expiry.keep())) {
-      write(() -> OperationFactory.expire(key.clone(), expiry));
-    }
+  /** Writes a key and sets its expiry in one step, so that no other thread comes between them. */
+  void writeWithExpiry(byte[] key, Expiry expiry, Runnable writeValue) {
+    run(
+        () -> {
+          writeValue.run();
+          if (!expiry.equals(Expiry.keep())) {
+            write(() -> OperationFactory.expire(key.clone(), expiry));
+          }
+        });
   }
 
   /** Sets a UTF-8 key to a UTF-8 value, with an expiry. */

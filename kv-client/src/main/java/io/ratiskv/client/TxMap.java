@@ -36,8 +36,8 @@ public final class TxMap<K, V> extends ReadMap<K, V> {
    */
   public void append(K key, V value) {
     byte[] name = store.encodeKey(key);
-    tx.append(name, store.encodeValue(value));
-    tx.expire(name, expiry);
+    byte[] encoded = store.encodeValue(value);
+    tx.writeWithExpiry(name, expiry, () -> tx.append(name, encoded));
   }
 
   /**
@@ -46,7 +46,6 @@ public final class TxMap<K, V> extends ReadMap<K, V> {
    */
   public void increment(K key, long delta) {
     byte[] name = store.encodeKey(key);
-    tx.increment(name, delta);
-    tx.expire(name, expiry);
+    tx.writeWithExpiry(name, expiry, () -> tx.increment(name, delta));
   }
 }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -45,6 +46,33 @@ class OpenTxTest {
       assertThatIllegalStateException().isThrownBy(() -> addPear(tx));
     }
     assertThat(stock).containsEntry("pears", 500L);
+  }
+
+  @Test
+  void aConcurrentCommitNeverSeparatesAWriteFromItsExpiry() {
+    KvMap<String, Long> brief = stock.withExpiry(Expiry.after(Duration.ofHours(1)));
+    List<BiConsumer<TxMap<String, Long>, String>> writes =
+        List.of(
+            (map, key) -> map.put(key, 1L),
+            (map, key) -> map.append(key, 1L),
+            (map, key) -> map.increment(key, 1));
+    for (int round = 0; round < 30; round++) {
+      var write = writes.get(round % writes.size());
+      try (OpenTx tx = kv.begin()) {
+        TxMap<String, Long> map = tx.map(brief);
+        var commit = CompletableFuture.runAsync(tx::commit);
+        int written = 0;
+        try {
+          for (; written < 1_000; written++) {
+            write.accept(map, round + "/" + written);
+          }
+        } catch (IllegalStateException e) {
+          assertThat(e).hasMessageContaining("already committed");
+        }
+        commit.join();
+        assertThat(brief.get(round + "/" + written)).as("the rejected write").isNull();
+      }
+    }
   }
 
   @Test
