@@ -84,7 +84,15 @@ public final class KvProcesses implements AutoCloseable {
       Path folder, BiFunction<String, Path, Placement> places, Engines engines) throws IOException {
     KvProcesses processes = new KvProcesses(folder, places);
     processes.runOn(engines);
+    // The servers of a new cluster must support the same level, so only a restart lifts this cap.
+    for (ServerProcess server : processes.all()) {
+      Release release = server.placement().release();
+      if (release != null) {
+        processes.runAt(release.featureLevel);
+      }
+    }
     processes.startAll();
+    processes.runAt(FeatureLevel.NEWEST);
     return processes;
   }
 
