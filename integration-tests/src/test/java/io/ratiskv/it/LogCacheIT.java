@@ -6,8 +6,10 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.ratis.RatisInternals;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.testing.Slow;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.AwaitToRun;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -24,29 +26,55 @@ class LogCacheIT {
 
   @Test
   void aRestartedFollowerDoesNotKeepTheSegmentsThatItHasReplayed() throws Exception {
+    fillSegments();
+    String follower = cluster.followers().get(0);
+
+    cluster.restart(follower);
+    cluster.awaitEqualDigests();
+
+    Eventually.eventually("the replayed segments are evicted", () -> assertEvicted(follower));
+  }
+
+  @Test
+  void aRestartedLeaderThatCannotCommitYetDoesNotKeepTheSegmentsThatItHasSent() throws Exception {
+    fillSegments();
+    long lastIndex = cluster.info(cluster.leader()).getLastAppliedIndex();
+    cluster.ids().forEach(id -> cluster.links().slowLog(id, Duration.ofMinutes(2)));
+
+    cluster.restartAll();
+
+    for (String id : cluster.ids()) {
+      RaftLog log = cluster.division(id).getRaftLog();
+      for (long index = log.getStartIndex(); index <= lastIndex; index++) {
+        assertThat(log.get(index)).isNotNull();
+      }
+    }
+    Eventually.eventually(
+        "the leader has evicted its segments",
+        () ->
+            assertThat(cluster.ids())
+                .filteredOn(id -> cluster.info(id).isLeader())
+                .anySatisfy(this::assertEvicted));
+    cluster.heal();
+  }
+
+  private void fillSegments() {
     try (KvClient kv = cluster.client()) {
       for (int i = 0; i < 20; i++) {
         kv.put("key", new byte[SEGMENT_BYTES / 2]);
       }
     }
     cluster.awaitEqualDigests();
-    String follower = cluster.followers().get(0);
+  }
 
-    cluster.restart(follower);
-    cluster.awaitEqualDigests();
-
-    Object log = cluster.division(follower).getRaftLog();
+  private void assertEvicted(String id) {
+    RaftLog log = cluster.division(id).getRaftLog();
     Object closed = RatisInternals.get(RatisInternals.get(log, "cache"), "closedSegments");
-    Eventually.eventually(
-        "the replayed segments are evicted",
-        () -> {
-          // Ratis loses a signal that arrives during an eviction.
-          ((AwaitToRun) RatisInternals.get(log, "cacheEviction")).signal();
-          assertThat((List<?>) RatisInternals.get(closed, "segments"))
-              .hasSizeGreaterThan(10)
-              .filteredOn(
-                  segment -> !((Map<?, ?>) RatisInternals.get(segment, "entryCache")).isEmpty())
-              .hasSizeLessThan(2);
-        });
+    // Ratis loses a signal that arrives during an eviction.
+    ((AwaitToRun) RatisInternals.get(log, "cacheEviction")).signal();
+    assertThat((List<?>) RatisInternals.get(closed, "segments"))
+        .hasSizeGreaterThan(10)
+        .filteredOn(segment -> !((Map<?, ?>) RatisInternals.get(segment, "entryCache")).isEmpty())
+        .hasSizeLessThan(2);
   }
 }

@@ -9,7 +9,9 @@ import java.util.Map;
 import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
- * Evicts every segment from a log's cache that is applied and that no follower is reading.
+ * Evicts every segment from a log's cache that is applied and that no follower is reading. A leader
+ * also evicts those of earlier terms that it will not apply next: after a restart, it applies
+ * nothing until a quorum has its whole log.
  *
  * <p>Ratis 3.3.0 evicts nothing that it replays after a restart, until it has closed a segment.
  * While a follower lags, it evicts one segment at a time, and never makes up for a missed one.
@@ -28,18 +30,23 @@ final class UnusedSegments {
     long applied = (Long) requireNonNull(evict.arguments().get(2));
     List<?> closed =
         (List<?>) RatisInternals.get(requireNonNull(evict.arguments().get(3)), "segments");
-    // A segment's file has its final name once a later entry is on disk.
-    long limit = Math.min(applied, log.getFlushIndex() - 1);
-    return closed.stream().filter(segment -> isUnused(segment, limit, nextIndices)).toList();
+    return closed.stream().filter(each -> isUnused(each, log, applied, nextIndices)).toList();
   }
 
-  private static boolean isUnused(Object segment, long limit, long[] nextIndices) {
+  private static boolean isUnused(Object segment, RaftLog log, long applied, long[] nextIndices) {
     if (((Map<?, ?>) RatisInternals.get(segment, "entryCache")).isEmpty()) {
       return false;
     }
     long first = (Long) RatisInternals.get(segment, "startIndex");
     long last = (Long) RatisInternals.get(segment, "endIndex");
-    return last <= limit
-        && Arrays.stream(nextIndices).noneMatch(next -> first <= next && next <= last);
+    // A segment's file has its final name once a later entry is on disk.
+    if (last >= log.getFlushIndex()
+        || Arrays.stream(nextIndices).anyMatch(next -> first <= next && next <= last)) {
+      return false;
+    }
+    return last <= applied
+        || (nextIndices.length > 0
+            && first > applied + 1
+            && log.getTermIndex(last).getTerm() < log.getLastEntryTermIndex().getTerm());
   }
 }
