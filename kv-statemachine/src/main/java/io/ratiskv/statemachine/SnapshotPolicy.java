@@ -10,9 +10,8 @@ package io.ratiskv.statemachine;
  * the log reaches an eighth of the last snapshot.
  *
  * @param logBytes the threshold in bytes of log entries; {@link #NEVER} for no limit
- * @param logEntries the threshold in log entries; {@link #NEVER} for no limit. The default, a
- *     million, is lowered until the log fits into a third of the heap. Any other value applies as
- *     it is, whatever heap the log then needs
+ * @param logEntries the threshold in log entries; {@link #NEVER} for no limit. Above that of {@link
+ *     #DEFAULT}, the log can take more than a third of the heap
  */
 public record SnapshotPolicy(long logBytes, long logEntries) {
   public static final long NEVER = -1;
@@ -23,8 +22,12 @@ public record SnapshotPolicy(long logBytes, long logEntries) {
   /** The log spans two snapshot intervals, and grows further while a snapshot is written. */
   private static final int INTERVALS = 3;
 
-  /** 64 MiB or a million entries, which a restart applies within a few seconds. */
-  public static final SnapshotPolicy DEFAULT = new SnapshotPolicy(64L << 20, 1_000_000);
+  /**
+   * 64 MiB or a million entries, which a restart applies within a few seconds. The number of
+   * entries is lowered until the log fits into a third of this JVM's heap.
+   */
+  public static final SnapshotPolicy DEFAULT =
+      new SnapshotPolicy(64L << 20, Math.min(1_000_000, LogMemory.MAX_ENTRIES / INTERVALS));
 
   public SnapshotPolicy {
     check("bytes", logBytes);
@@ -49,22 +52,14 @@ public record SnapshotPolicy(long logBytes, long logEntries) {
    * @param snapshotBytes the length of the last snapshot; 0 if there is none
    */
   boolean isDue(long bytes, long entries, long snapshotBytes) {
-    return (reaches(bytes, logBytes) && bytes >= snapshotBytes / 2)
-        || reaches(entries, intervalEntries());
-  }
-
-  private long intervalEntries() {
-    return logEntries == DEFAULT.logEntries
-        ? Math.min(logEntries, LogMemory.MAX_ENTRIES / INTERVALS)
-        : logEntries;
+    return (reaches(bytes, logBytes) && bytes >= snapshotBytes / 2) || reaches(entries, logEntries);
   }
 
   /** Returns the most entries in the log: what the heap allows, unless the threshold needs more. */
   long maxLogEntries() {
-    long interval = intervalEntries();
-    return interval == NEVER || interval > Long.MAX_VALUE / INTERVALS
+    return logEntries == NEVER || logEntries > Long.MAX_VALUE / INTERVALS
         ? Long.MAX_VALUE
-        : Math.max(LogMemory.MAX_ENTRIES, INTERVALS * interval);
+        : Math.max(LogMemory.MAX_ENTRIES, INTERVALS * logEntries);
   }
 
   /**

@@ -35,6 +35,14 @@ class SnapshotPolicyTest {
   }
 
   @Test
+  void aThresholdOfAMillionEntriesAppliesWithAnyHeap() {
+    SnapshotPolicy policy = new SnapshotPolicy(SnapshotPolicy.NEVER, 1_000_000);
+
+    assertThat(policy.isDue(0, 999_999, 0)).isFalse();
+    assertThat(policy.isDue(0, 1_000_000, 0)).isTrue();
+  }
+
+  @Test
   void aThresholdOfMinusOneDisablesSnapshots() {
     SnapshotPolicy policy = new SnapshotPolicy(SnapshotPolicy.NEVER, SnapshotPolicy.NEVER);
 

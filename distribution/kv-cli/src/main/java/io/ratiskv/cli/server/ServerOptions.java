@@ -2,6 +2,7 @@ package io.ratiskv.cli.server;
 
 import io.ratiskv.cli.config.FileOption;
 import io.ratiskv.cli.config.Setting;
+import io.ratiskv.cli.config.Settings;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.DurationConverter;
 import io.ratiskv.cli.console.ExitCode;
@@ -18,7 +19,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** The options of all commands that start a cluster member. */
 @Setting
@@ -26,6 +29,8 @@ public final class ServerOptions {
   public static final String CLUSTER = "kv";
   private static final String SNAPSHOT_LOG_BYTES = "64MiB";
   private static final String SNAPSHOT_ENTRIES = "1000000";
+
+  @Spec private CommandSpec spec = CommandSpec.create();
 
   @Option(
       names = "--id",
@@ -185,7 +190,7 @@ public final class ServerOptions {
       return ServerConfig.builder(cluster, id, members, data.toAbsolutePath().normalize())
           .joins(joins)
           .autoRejoin(autoRejoin)
-          .snapshots(new SnapshotPolicy(snapshotLogBytes, snapshotEntries))
+          .snapshots(snapshots())
           .limits(storage.limits(ServiceLimits.DEFAULT))
           .storage(storage.config())
           .http(endpoint(http))
@@ -201,6 +206,16 @@ public final class ServerOptions {
     } catch (IllegalArgumentException e) {
       throw new CommandException(ExitCode.USAGE, String.valueOf(e.getMessage()), e);
     }
+  }
+
+  /** Lowers only the default number of entries for a small heap, not one that the user has set. */
+  private SnapshotPolicy snapshots() {
+    boolean isSet =
+        snapshotEntries != Long.parseLong(SNAPSHOT_ENTRIES)
+            || (spec.commandLine().getDefaultValueProvider() instanceof Settings settings
+                && settings.find(spec.findOption("--snapshot-entries")).isPresent());
+    return new SnapshotPolicy(
+        snapshotLogBytes, isSet ? snapshotEntries : SnapshotPolicy.DEFAULT.logEntries());
   }
 
   private static Member.@Nullable Endpoint endpoint(@Nullable String value) {

@@ -7,6 +7,7 @@ import io.ratiskv.cli.HelpExamples;
 import io.ratiskv.cli.config.Settings;
 import io.ratiskv.service.config.PlainText;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.statemachine.SnapshotPolicy;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,6 +39,21 @@ class ServerOptionsTest {
 
     assertThat(words).containsAll(names);
     assertThat(parse(words.subList(2, words.size())).config(false)).isEqualTo(config);
+  }
+
+  @Test
+  void aMillionSnapshotEntriesAreLoweredForTheHeapOnlyIfNobodyHasSetThem() {
+    assertThat(snapshots(Map.of())).isEqualTo(SnapshotPolicy.DEFAULT);
+    assertThat(snapshots(Map.of("KV_SNAPSHOT_ENTRIES", "1000000")).logEntries())
+        .isEqualTo(1_000_000);
+  }
+
+  private static SnapshotPolicy snapshots(Map<String, String> environment) {
+    ServerOptions options = new ServerOptions();
+    new CommandLine(options)
+        .setDefaultValueProvider(new Settings(environment))
+        .parseArgs("--id=n1", "--servers=n1=127.0.0.1:7001", "--data=data");
+    return options.config(false).snapshots();
   }
 
   private static String unusualValue(OptionSpec option, int unique) {
