@@ -291,10 +291,6 @@ final class KeptLease implements Lease, Releasable<Transaction> {
     }
     renewal.cancel(false);
     if (isKnownClosed) {
-      if (needsRelease.get()) {
-        // This caller continues while another one still waits for the close.
-        calls.engine().orderReads();
-      }
       lost.cancel(false);
       return Optional.empty();
     }
@@ -306,6 +302,8 @@ final class KeptLease implements Lease, Releasable<Transaction> {
     // request may be submitted too late.
     KvFuture<Long> call = calls.writes().lease(Operation.Kind.CLOSE_LEASE, id, 0);
     var unused = call.whenComplete((sentNanos, failure) -> closed(failure));
+    // The callbacks of lost(), and the caller of a second close, continue before the response.
+    calls.engine().orderReads();
     synchronized (this) {
       isCloseSent = true;
     }

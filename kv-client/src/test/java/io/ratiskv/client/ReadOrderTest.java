@@ -66,29 +66,22 @@ class ReadOrderTest {
   }
 
   @Test
-  void aGetFollowsTheCloseOfALeaseForWhichNobodyWaits() {
-    lease().close(Duration.ZERO);
+  void aGetFollowsTheCloseOfALeaseEvenInACallbackThatTheCloseRuns() {
+    KeptLease lease = lease();
+    lease.lost().handle((lost, cancelled) -> kv.async().get("k"));
 
-    assertFollowedByEveryGet(stream.takeBatch());
+    Batch close = inAnotherThread(lease::close);
+
+    assertThat(answerRead().getAfterSequence()).isEqualTo(close.getSequence());
+    assertFollowedByEveryGet(close);
   }
 
   @Test
   void aGetFollowsAReleaseForWhichNobodyWaits() {
-    lease().release(Duration.ZERO);
+    Transaction release = new Transaction().delete("lock");
+    kv.async().calls().direct().writes().commit(release).awaitRelease(Duration.ZERO);
 
     assertFollowedByEveryGet(stream.takeBatch());
-  }
-
-  @Test
-  void aGetFollowsAPendingCloseOnceASecondCloseHasReturned() {
-    KeptLease lease = lease();
-    lease.closeSoon();
-    Batch close = stream.takeBatch();
-    assertThat(lastFollowedBy(kv.async())).isLessThan(close.getSequence());
-
-    lease.close();
-
-    assertFollowedByEveryGet(close);
   }
 
   @Test
