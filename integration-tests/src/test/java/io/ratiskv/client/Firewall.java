@@ -33,6 +33,12 @@ public final class Firewall implements Transport {
     return builder.transport(() -> new Firewall(channels, isBlocked));
   }
 
+  /** Like {@link #around} without TLS, and names the client so that servers recognize its calls. */
+  public static KvClientBuilder aroundNamed(KvClientBuilder builder, Predicate<String> isBlocked) {
+    Channels channels = new Channels(null, "1 test behind-firewall");
+    return builder.transport(() -> new Firewall(channels, isBlocked));
+  }
+
   private Endpoint route(Endpoint endpoint) {
     return isBlocked.test(endpoint.toString()) ? CLOSED : endpoint;
   }

@@ -63,7 +63,7 @@ class ReadsBesideWritesIT {
     cluster.withEngines(engines).start();
     String leader = cluster.endpoint(cluster.leader());
     try (KvClient direct = client().build();
-        KvClient relayed = Firewall.around(client(), null, leader::equals).build();
+        KvClient relayed = Firewall.aroundNamed(client(), leader::equals).build();
         RedisServer redis = RedisServer.start(client(), freeAddress())) {
       getsOvertakeAnotherThreadsPut(direct);
       getsOvertakeAnotherThreadsPut(relayed);
