@@ -15,8 +15,8 @@ import java.util.stream.Collectors;
  * Runs {@code kv} in a separate process, from the classes of this build.
  *
  * <p>The tests start hundreds of servers. Like the launcher, they use a class data sharing archive,
- * which halves the startup time. Like the test JVMs, they skip bytecode verification; that matters
- * most to the programs of earlier releases, which cannot use the archive.
+ * which halves the startup time. They also skip bytecode verification; that matters most to the
+ * programs of earlier releases, which cannot use the archive.
  */
 final class KvProgram {
   private static final String MAIN = "io.ratiskv.cli.Kv";
