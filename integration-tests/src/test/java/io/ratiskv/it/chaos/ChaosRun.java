@@ -47,6 +47,7 @@ final class ChaosRun {
       new History(e -> e instanceof KvException k && k.outcome() == Outcome.NOT_APPLIED);
   private Set<Event> required = EnumSet.noneOf(Event.class);
   private boolean everyFault;
+  private int callsAfterFault;
   private long calmRate;
   private long answered;
 
@@ -70,6 +71,16 @@ final class ChaosRun {
   /** Extends the run until each fault has been injected once, however long that takes. */
   ChaosRun withEveryFault() {
     everyFault = true;
+    return this;
+  }
+
+  /**
+   * Waits for this many successful calls after each fault. If the clients depend on one server,
+   * consecutive faults would otherwise merge into one outage. It would outlast their sessions, and
+   * the later faults would find no calls in flight.
+   */
+  ChaosRun withCallsAfterEachFault(int calls) {
+    callsAfterFault = calls;
     return this;
   }
 
@@ -133,7 +144,7 @@ final class ChaosRun {
       if (calmRate < MIN_CALM_RATE) {
         judgement.add("void: " + calmRate + " calls a second before any fault");
       }
-      strike(cluster, schedule, log);
+      strike(cluster, schedule, load, log);
       judgement.requireProgress();
       load.stop(Eventually.TIMEOUT);
       answered = load.answered();
@@ -189,7 +200,8 @@ final class ChaosRun {
     return rate;
   }
 
-  private void strike(ChaosCluster cluster, Schedule schedule, LogWatch log) throws Exception {
+  private void strike(ChaosCluster cluster, Schedule schedule, ChaosLoad load, LogWatch log)
+      throws Exception {
     boolean left = AbandonedSession.leave(cluster);
     long end = System.nanoTime() + duration.toNanos();
     while (System.nanoTime() - end < 0
@@ -199,6 +211,8 @@ final class ChaosRun {
       if (!log.found().isEmpty()) {
         throw new AssertionError("given up for what stands in the log");
       }
+      long enough = load.answered() + callsAfterFault;
+      Eventually.until("the clients are served again", () -> load.answered() >= enough);
       left = left || AbandonedSession.leave(cluster);
     }
   }
