@@ -8,7 +8,8 @@ import java.util.concurrent.TimeUnit;
  * two groups, each of which waits for the other's entry.
  *
  * <p>The delay ends when as many writes have arrived as the last entry held, so a single client
- * never waits. It is no longer than that entry took, nor than 5 ms.
+ * never waits. A read that waits for the next entry counts too, because its caller sends no write
+ * before then. The delay is no longer than that entry took, nor than 5 ms.
  *
  * <p>Not thread-safe: guarded by the lock of {@link CommitQueue}.
  */

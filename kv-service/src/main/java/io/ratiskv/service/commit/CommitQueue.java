@@ -131,8 +131,8 @@ final class CommitQueue {
     Request.Write unsubmitted = reads.add(read);
     if (unsubmitted == null) {
       checks.request(read);
-    } else if (unsubmitted.lingerNanos() > 0 && read.lingerNanos() == 0) {
-      writes.stopLingering();
+    } else if (read.lingerNanos() == 0) {
+      writes.readWaitsFor(unsubmitted);
     }
   }
 

@@ -105,6 +105,14 @@ final class WriteQueue {
     stopLingering();
   }
 
+  /** Records that a caller will send nothing more until this write is applied. */
+  void readWaitsFor(Request.Write write) {
+    commitDelay.requestArrived();
+    if (write.lingerNanos() > 0) {
+      stopLingering();
+    }
+  }
+
   void stopLingering() {
     lingerNanos = 0;
   }

@@ -145,6 +145,22 @@ class CommitterTest {
     assertThat(raft.next().entry().getCommandsCount()).isEqualTo(2);
   }
 
+  /** A transaction that has lost reads again, and that read waits for the delayed entry. */
+  @Test
+  void anEntryDoesNotWaitForAClientWhoseReadWaitsForIt() throws Exception {
+    AtomicLong clock = new AtomicLong();
+    committer = raft.committer(ServiceLimits.DEFAULT, clock::get);
+    committer.start(raft);
+    FakeRaft.Submitted inFlight = submitted(client.open(1));
+    offer(new FakeClient().open(2));
+    clock.set(Duration.ofMillis(2).toNanos());
+    raft.apply(inFlight);
+
+    offer(client.read(1, "k"));
+
+    assertThat(raft.next().entry().getCommandsCount()).isEqualTo(1);
+  }
+
   @Test
   void anEntryWaitsForClientsNoLongerThanTheLastEntryTook() throws Exception {
     AtomicLong clock = new AtomicLong();
