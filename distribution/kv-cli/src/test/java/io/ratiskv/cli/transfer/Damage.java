@@ -42,6 +42,8 @@ final class Damage implements AutoCloseable {
   /** The value that stands for a missing key. */
   static final String NONE = "(none)";
 
+  static final Map<String, String> JOBS = keys("jobs/", 0, 1000, "job");
+
   final KvClient kv;
   final List<String> lines = new ArrayList<>();
 
@@ -121,6 +123,17 @@ final class Damage implements AutoCloseable {
   void reset() {
     kv.deleteRange(KeyRange.all());
     lines.clear();
+  }
+
+  /** Starts again, with the deletion of all {@link #JOBS} as the only damage. */
+  void deleteJobs() {
+    reset();
+    good(JOBS);
+    bad(keys("jobs/", 0, 1000, NONE));
+  }
+
+  void consumeJobs() {
+    kv.deleteRange(KeyRange.prefix("jobs/"));
   }
 
   /** Returns numbered keys in order, from {@code first} to before {@code end}, with one value. */

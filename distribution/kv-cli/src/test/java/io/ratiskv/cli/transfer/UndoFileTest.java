@@ -1,17 +1,15 @@
 package io.ratiskv.cli.transfer;
 
-import static io.ratiskv.cli.transfer.Damage.NONE;
+import static io.ratiskv.cli.transfer.Damage.JOBS;
 import static io.ratiskv.cli.transfer.Damage.keys;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.cli.Run;
-import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.RequestId;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -22,8 +20,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Resumes the undo of a thousand deleted jobs for a caller who may use no other key. */
 @Slow
 class UndoFileTest {
-  private static final Map<String, String> JOBS = keys("jobs/", 0, 1000, "job");
-
   private static Damage damage;
 
   @BeforeAll
@@ -38,13 +34,7 @@ class UndoFileTest {
 
   @BeforeEach
   void deleteJobs() {
-    damage.reset();
-    damage.good(JOBS);
-    damage.bad(keys("jobs/", 0, 1000, NONE));
-  }
-
-  private static void consumeJobs() {
-    damage.kv.deleteRange(KeyRange.prefix("jobs/"));
+    damage.deleteJobs();
   }
 
   /** Leaves the file as it is while the second commit is in flight, with an edited request ID. */
@@ -57,7 +47,7 @@ class UndoFileTest {
   }
 
   private static void assertFinishesFrom(int job) {
-    consumeJobs();
+    damage.consumeJobs();
     Run run = damage.undo();
     assertThat(run.exitCode()).as(run.err()).isZero();
     assertThat(damage.contents()).isEqualTo(keys("jobs/", job, 1000, "job"));

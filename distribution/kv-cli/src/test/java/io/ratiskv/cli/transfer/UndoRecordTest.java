@@ -1,5 +1,6 @@
 package io.ratiskv.cli.transfer;
 
+import static io.ratiskv.cli.transfer.Damage.JOBS;
 import static io.ratiskv.cli.transfer.Damage.NONE;
 import static io.ratiskv.cli.transfer.Damage.keys;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -26,8 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Interrupts and resumes the undo of a thousand deleted jobs, which has 340 in each commit. */
 @Slow
 class UndoRecordTest {
-  private static final Map<String, String> JOBS = keys("jobs/", 0, 1000, "job");
-
   private static Damage damage;
 
   @BeforeAll
@@ -42,13 +41,7 @@ class UndoRecordTest {
 
   @BeforeEach
   void deleteJobs() {
-    damage.reset();
-    damage.good(JOBS);
-    damage.bad(keys("jobs/", 0, 1000, NONE));
-  }
-
-  private static void consumeJobs() {
-    damage.kv.deleteRange(KeyRange.prefix("jobs/"));
+    damage.deleteJobs();
   }
 
   private static String progressKey() {
@@ -75,7 +68,7 @@ class UndoRecordTest {
   @Test
   void aResumedUndoRestoresNoConsumedJobAgainHoweverItsLinesAreOrdered() throws IOException {
     damage.interruptUndo(1);
-    consumeJobs();
+    damage.consumeJobs();
     Collections.reverse(damage.lines);
     damage.lines.add(damage.lines.get(0));
 
@@ -87,7 +80,7 @@ class UndoRecordTest {
   @Test
   void theRecordOutlastsTheCommitOfTheLastKeyAndADryRun() throws IOException {
     damage.interruptUndo(3);
-    consumeJobs();
+    damage.consumeJobs();
 
     assertThat(damage.undo("--dry-run").out()).startsWith("0 keys would be restored");
     assertThat(damage.contents()).isEqualTo(Map.of(progressKey(), "0000001000 0"));
@@ -112,7 +105,7 @@ class UndoRecordTest {
                     commits -> {
                       if (commits == 1) {
                         assertThat(damage.undo().exitCode()).isZero();
-                        consumeJobs();
+                        damage.consumeJobs();
                       }
                       return true;
                     }))
