@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.io.Reader;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -64,10 +66,11 @@ record ChangeLine(
    * @throws BadFileException if a line is invalid
    */
   static void read(Reader file, Consumer<ChangeLine> lines) throws IOException {
-    JsonRows.readObjects(file, FIELDS, fields -> lines.accept(of(fields)));
+    Map<String, Instant> lastTime = new HashMap<>();
+    JsonRows.readObjects(file, FIELDS, fields -> lines.accept(of(fields, lastTime)));
   }
 
-  private static ChangeLine of(JsonFields fields) {
+  private static ChangeLine of(JsonFields fields, Map<String, Instant> lastTime) {
     for (String name : new String[] {"version", "type", "previousVersion", "epoch"}) {
       if (!fields.has(name)) {
         throw fields.bad("\"" + name + "\" is missing: expected a line of 'kv history --json'");
@@ -81,7 +84,7 @@ record ChangeLine(
               .formatted(version, previousVersion));
     }
     String type = fields.text("type");
-    if (!type.matches("put|delete|expire")) {
+    if (!Set.of("put", "delete", "expire").contains(type)) {
       throw fields.bad("\"type\" must be put, delete or expire, got \"%.40s\"".formatted(type));
     }
     boolean isPut = type.equals("put");
@@ -92,7 +95,7 @@ record ChangeLine(
       if (!isPut || previousVersion == 0) {
         throw fields.bad("only a put of an existing key can have the fields of an append");
       }
-      return ofAppend(fields, version, previousVersion);
+      return ofAppend(fields, version, expiryMillis(fields, lastTime));
     }
     byte[] value = bytes(fields, "value", isPut, "the type is " + type);
     byte[] previous =
@@ -106,11 +109,11 @@ record ChangeLine(
         isPut ? value.length : -1,
         previousVersion,
         wasLeased(fields),
-        expiryMillis(fields),
+        expiryMillis(fields, lastTime),
         fields.text("epoch"));
   }
 
-  private static ChangeLine ofAppend(JsonFields fields, long version, long previousVersion) {
+  private static ChangeLine ofAppend(JsonFields fields, long version, long expiryMillis) {
     int appended = fields.textOrBase64("appended").length;
     var unused = bytes(fields, "value", false, "it has \"appended\"");
     byte[] none = bytes(fields, "previousValue", false, "it has \"appended\"");
@@ -122,9 +125,9 @@ record ChangeLine(
         version,
         false,
         length + appended,
-        previousVersion,
+        fields.number("previousVersion"),
         wasLeased(fields),
-        expiryMillis(fields),
+        expiryMillis,
         fields.text("epoch"));
   }
 
@@ -157,31 +160,24 @@ record ChangeLine(
     return leased != null && leased.type() == JsonToken.VALUE_TRUE;
   }
 
-  private static long expiryMillis(JsonFields fields) {
+  private static long expiryMillis(JsonFields fields, Map<String, Instant> lastTime) {
+    // Parsing a time is slow, and consecutive lines often have the same one.
+    lastTime.keySet().retainAll(Set.of(fields.text("time")));
     long millis;
     try {
       // Without a time, the TTL can only start again.
       millis =
           fields.has("time")
-              ? Instant.parse(fields.text("time")).toEpochMilli()
+              ? lastTime.computeIfAbsent(fields.text("time"), Instant::parse).toEpochMilli()
               : System.currentTimeMillis();
     } catch (DateTimeParseException | ArithmeticException e) {
       throw fields.bad("\"time\" must have the form 2026-05-04T12:03:07.412Z");
     }
-    long left = fields.number("previousExpiresAfterMillis");
-    if (left < 0 || left > Limits.MAX_EXPIRY_MILLIS) {
-      throw fields.bad(
-          "\"previousExpiresAfterMillis\" must be from 0 to %d, got %d"
-              .formatted(Limits.MAX_EXPIRY_MILLIS, left));
-    }
     if (!fields.has("previousExpiresAfterMillis")) {
       return NEVER;
     }
+    long left = required(fields, "previousExpiresAfterMillis", Limits.MAX_EXPIRY_MILLIS);
     // What had expired stays so, even if this machine's clock is behind the leader's.
     return left == 0 ? 0 : millis + left;
-  }
-
-  byte[] key() {
-    return previous.key();
   }
 }

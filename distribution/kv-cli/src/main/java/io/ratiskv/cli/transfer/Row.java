@@ -50,8 +50,12 @@ record Row(long line, byte[] key, byte[] value, long ttlMillis) {
 
   /** Encodes text as UTF-8, rejecting unpaired surrogates with an error for the given line. */
   static byte[] utf8(long line, String text) {
-    if (text.codePoints().anyMatch(c -> Character.getType(c) == Character.SURROGATE)) {
-      throw new BadFileException(line, "the text is not valid Unicode: unpaired surrogate");
+    for (int i = 0; i < text.length(); i++) {
+      if (Character.isSupplementaryCodePoint(text.codePointAt(i))) {
+        i++;
+      } else if (Character.isSurrogate(text.charAt(i))) {
+        throw new BadFileException(line, "the text is not valid Unicode: unpaired surrogate");
+      }
     }
     return text.getBytes(UTF_8);
   }

@@ -45,7 +45,7 @@ final class UndoPlan {
     int key = -1;
 
     Change(ChangeLine line, long offset) {
-      this.name = line.key();
+      this.name = line.previous().key();
       this.version = line.version();
       this.previousBytes = line.previousBytes();
       this.valueBytes = line.valueBytes();

@@ -138,7 +138,10 @@ final class UndoRecord implements AutoCloseable {
     Transaction transaction = new Transaction();
     for (int each : keys) {
       byte[] name = plan.name(each);
-      transaction.when(name, If.version(plan.expectedVersion(each)), If.notLeased());
+      transaction.when(name, If.version(plan.expectedVersion(each)));
+      if (plan.expectedVersion(each) != 0) { // A missing key has no lease.
+        transaction.when(name, If.notLeased());
+      }
       long ttlMillis = plan.ttlMillis(each);
       if (ttlMillis <= 0) {
         transaction.delete(name);
