@@ -8,8 +8,8 @@ import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls that only the {@code kv} command and the Redis port make; not part of the API. They
- * throw the client's exceptions.
+ * The calls that only the {@code kv} command and the HTTP and Redis ports make; not part of the
+ * API. They throw the client's exceptions.
  *
  * @param <C> the type of the blocking client
  * @param <A> the type of the admin client

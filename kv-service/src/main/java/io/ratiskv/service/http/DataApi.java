@@ -16,6 +16,7 @@ import io.ratiskv.client.Scan;
 import io.ratiskv.client.Watch;
 import io.ratiskv.client.WatchListener;
 import io.ratiskv.internal.MustStartInTime;
+import io.ratiskv.internal.OperatorCalls;
 import io.ratiskv.service.monitor.Answer;
 import io.ratiskv.service.monitor.HttpCall;
 import io.ratiskv.service.monitor.HttpData;
@@ -66,6 +67,7 @@ public final class DataApi implements HttpData, AutoCloseable {
 
   private final Semaphore streams = new Semaphore(MAX_STREAMS);
   private final AtomicLong count = new AtomicLong();
+  private final OperatorCalls<KvClient, ?> internals = OperatorCalls.get();
   private final KvClient kv;
 
   /**
@@ -91,6 +93,9 @@ public final class DataApi implements HttpData, AutoCloseable {
   @Override
   public void handle(HttpCall call) {
     count.incrementAndGet();
+    if (call.followsPendingWrites()) {
+      internals.orderReads(kv);
+    }
     try {
       DataRequest request = new DataRequest(call);
       if (request.key.length > 0 && request.isRead()) {

@@ -108,6 +108,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
       cancelDeadline();
       // Stop reading until the response is sent.
       channel.config().setAutoRead(false);
+      if (call.isWrite()) {
+        server.writers.add(channel);
+      }
       server.handle(call);
     }
   }
@@ -314,6 +317,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   }
 
   private void write(Answer answer) {
+    server.writers.remove(channel);
     long bytes = countedBytes(answer);
     server.unsentAllowance.addAndGet(-bytes);
     boolean keepAlive =

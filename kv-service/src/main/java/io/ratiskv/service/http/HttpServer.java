@@ -86,6 +86,7 @@ public final class HttpServer implements AutoCloseable {
   /** The maximum number of threads that poll members for their status. */
   private static final int MAX_POLL_THREADS = 16;
 
+  final PendingWriters writers = new PendingWriters();
   private final NioEventLoopGroup loop =
       new NioEventLoopGroup(1, DaemonThreads.named("kv-http-net"));
   final HttpConnections connections =
@@ -305,5 +306,6 @@ public final class HttpServer implements AutoCloseable {
     threads.shutdownNow();
     asking.shutdownNow();
     loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
+    writers.close();
   }
 }

@@ -24,6 +24,7 @@ final class NettyCall extends HttpCall {
   private final String target;
   private final byte[] body;
   private final Principal caller;
+  private final boolean followsPendingWrites;
 
   /** Creates a call. Must run on the connection's event loop. */
   NettyCall(HttpConnection connection, HttpRequest request, byte[] body) {
@@ -35,6 +36,7 @@ final class NettyCall extends HttpCall {
     this.caller =
         Principal.ofSession(tls == null ? null : tls.engine().getSession())
             .orElse(Principal.NOBODY);
+    this.followsPendingWrites = connection.server.writers.hasAnyContinued();
   }
 
   private static String target(HttpRequest request) {
@@ -48,6 +50,15 @@ final class NettyCall extends HttpCall {
 
   boolean isForData() {
     return target.startsWith(DATA);
+  }
+
+  boolean isWrite() {
+    return isForData() && !List.of("GET", "HEAD").contains(method());
+  }
+
+  @Override
+  public boolean followsPendingWrites() {
+    return followsPendingWrites;
   }
 
   @Override

@@ -32,6 +32,14 @@ public abstract class HttpCall {
    */
   public abstract boolean may(Action action, byte[] key);
 
+  /**
+   * Returns whether this request must see the port's pending writes, because it may come from a
+   * caller that has stopped waiting for one of them.
+   */
+  public boolean followsPendingWrites() {
+    return true;
+  }
+
   /** Sends the response. Does nothing if the client has disconnected. */
   public abstract void answer(Answer answer);
 

@@ -67,6 +67,8 @@ class HttpServerTest {
         awaitRelease();
         call.answer(Answer.text(200, "at last"));
       }
+      case "/kv/follows" ->
+          call.answer(Answer.text(200, "follows: " + call.followsPendingWrites()));
       case "/kv/large" -> call.answer(Answer.text(200, "x".repeat(16 << 20)));
       case "/kv/endless" -> {
         call.begin(new Answer(200, Answer.EVENTS, new byte[0]), () -> {});
@@ -185,6 +187,25 @@ class HttpServerTest {
       write(socket, "Transfer-Encoding: chunked\r\n\r\n");
       write(socket, ("1000\r\n" + "x".repeat(4096) + "\r\n").repeat(50) + "0\r\n\r\n");
       assertThat(read(socket)).startsWith("HTTP/1.1 200 ").contains("204800 bytes");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"PUT", "POST", "DELETE", "GET"})
+  void requestsFollowAWriteFromTheEndOfItsInputUntilItsResponse(String method) throws IOException {
+    int permits = server.permits.availablePermits();
+    String probe = "GET /kv/follows HTTP/1.1";
+    try (Socket caller = connect()) {
+      write(caller, (method + " /kv/slow HTTP/1.1\r\nHost: here\r\n\r\n").repeat(2));
+      await().until(() -> server.permits.availablePermits() < permits);
+      assertThat(ask(probe)).contains("follows: false");
+
+      caller.shutdownOutput();
+      assertThat(ask(probe)).contains("follows: " + !method.equals("GET"));
+
+      held.countDown();
+      assertThat(read(caller)).containsSubsequence("at last", "at last");
+      assertThat(ask(probe)).contains("follows: false");
     }
   }
 
