@@ -69,9 +69,14 @@ class ReadsBesideWritesIT {
       getsOvertakeAnotherThreadsPut(relayed);
       readsFollowTheirClientsAsynchronousPut(direct, relayed);
       readsFollowTheirClientsAsynchronousPut(relayed, direct);
-      anHttpGetOvertakesAnotherConnectionsPut();
+      anHttpGetFollowsOnlyThePutOfAClosedConnection(direct);
       aRedisGetFollowsOnlyItsOwnPipeline(redis.address());
-      aRedisGetFollowsTheSetOfAClosedConnection(redis.address(), direct);
+      String set = "SET m/k new\r\n";
+      String fullPipeline = set + "PING\r\n".repeat(200);
+      for (String sent : List.of(set, "MULTI\r\n" + set + "EXEC\r\n", fullPipeline)) {
+        aRedisGetFollowsTheSetOfAClosedConnection(redis.address(), sent, direct);
+      }
+      theWaitingCommandsOfAClosedConnectionOverwriteNoLaterSet(redis, direct);
     }
   }
 
@@ -138,7 +143,7 @@ class ReadsBesideWritesIT {
     reads.forEach(read -> assertThat(read).succeedsWithin(Eventually.TIMEOUT).isEqualTo(value));
   }
 
-  private void anHttpGetOvertakesAnotherConnectionsPut() throws IOException {
+  private void anHttpGetFollowsOnlyThePutOfAClosedConnection(KvClient other) throws IOException {
     InetSocketAddress address = freeAddress();
     try (Security none = Security.open(SecurityConfig.NONE);
         DataApi api = new DataApi(client());
@@ -146,13 +151,18 @@ class ReadsBesideWritesIT {
       server.serve(api);
       assertThat(http(address, "PUT", "old")).startsWith("HTTP/1.1 20");
       holdCommits();
-      var put = JvmServers.inBackground(() -> http(address, "PUT", "new"));
-      awaitPendingRequests(1);
+      try (Socket impatient = new Socket(address.getAddress(), address.getPort())) {
+        impatient.getOutputStream().write(httpRequest("PUT", "new").getBytes(UTF_8));
+        awaitPendingRequests(1);
+        assertThat(http(address, "GET", "")).endsWith("old");
+      }
+      var get = JvmServers.inBackground(() -> http(address, "GET", ""));
+      awaitPendingRequests(2);
 
-      assertThat(http(address, "GET", "")).endsWith("old");
+      assertThat(other.get(KEY).valueAsString()).isEqualTo("old");
 
       cluster.heal();
-      assertThat(put.join()).startsWith("HTTP/1.1 20");
+      assertThat(get.join()).endsWith("new");
     }
   }
 
@@ -168,14 +178,14 @@ class ReadsBesideWritesIT {
     assertThat(pipeline.join()).contains("new");
   }
 
-  private void aRedisGetFollowsTheSetOfAClosedConnection(InetSocketAddress port, KvClient other)
-      throws IOException {
+  private void aRedisGetFollowsTheSetOfAClosedConnection(
+      InetSocketAddress port, String sent, KvClient other) throws IOException {
     assertThat(redis(port, "SET m/k old")).startsWith("+OK");
     holdCommits();
     try (Socket impatient = new Socket(port.getAddress(), port.getPort())) {
-      impatient.getOutputStream().write("SET m/k new\r\n".getBytes(UTF_8));
+      impatient.getOutputStream().write(sent.getBytes(UTF_8));
+      awaitPendingRequests(1);
     }
-    awaitPendingRequests(1);
     var get = JvmServers.inBackground(() -> redis(port, "GET m/k"));
     awaitPendingRequests(2);
 
@@ -183,6 +193,27 @@ class ReadsBesideWritesIT {
 
     cluster.heal();
     assertThat(get.join()).contains("new");
+  }
+
+  private void theWaitingCommandsOfAClosedConnectionOverwriteNoLaterSet(
+      RedisServer redis, KvClient other) throws IOException {
+    InetSocketAddress port = redis.address();
+    Eventually.until("earlier connections have closed", () -> redis.connections() == 0);
+    holdCommits();
+    try (Socket impatient = new Socket(port.getAddress(), port.getPort())) {
+      impatient
+          .getOutputStream()
+          .write("SET a 1\r\nMULTI\r\nSET m/k old\r\nEXEC\r\n".getBytes(UTF_8));
+      awaitPendingRequests(1);
+    }
+    long commands = redis.commands();
+    var set = JvmServers.inBackground(() -> redis(port, "SET m/k new"));
+    Eventually.until("the later SET has started", () -> redis.commands() > commands);
+
+    cluster.heal();
+    assertThat(set.join()).startsWith("+OK");
+    Eventually.until("both connections have closed", () -> redis.connections() == 0);
+    assertThat(other.get(KEY).valueAsString()).isEqualTo("new");
   }
 
   private void holdCommits() {
@@ -215,8 +246,12 @@ class ReadsBesideWritesIT {
 
   private static String http(InetSocketAddress port, String method, String body)
       throws IOException {
+    return exchange(port, httpRequest(method, body));
+  }
+
+  private static String httpRequest(String method, String body) {
     String headers = "Host: localhost\r\nConnection: close\r\nContent-Length: " + body.length();
-    return exchange(port, method + " /kv/" + KEY + " HTTP/1.1\r\n" + headers + "\r\n\r\n" + body);
+    return method + " /kv/" + KEY + " HTTP/1.1\r\n" + headers + "\r\n\r\n" + body;
   }
 
   private static String redis(InetSocketAddress port, String commands) throws IOException {

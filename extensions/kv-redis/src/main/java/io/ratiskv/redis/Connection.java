@@ -9,10 +9,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.SimpleChannelInboundHandler;
-import io.netty.channel.WriteBufferWaterMark;
-import io.netty.channel.nio.AbstractNioChannel.NioUnsafe;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.ratiskv.redis.Executor.Work;
 import java.io.IOException;
@@ -37,7 +34,8 @@ import org.slf4j.LoggerFactory;
  * size of recent replies, and a large reply that cannot be buffered is dropped and read again.
  *
  * <p>When the client closes its sending side, its complete commands still run, and the connection
- * closes after the last reply.
+ * closes after the last reply. Those that have not started first wait for a {@link ReceiverCheck}:
+ * if the client has given up and reconnected, they would overwrite its newer writes.
  *
  * <p>Confined to the event loop.
  */
@@ -47,13 +45,6 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
    * socket, unless the client itself is not reading its replies.
    */
   static final int MAX_PENDING = 128;
-
-  /** The limit on buffered replies that the client has not read. Above it, no command starts. */
-  static final WriteBufferWaterMark UNSENT = new WriteBufferWaterMark(4 << 20, 8 << 20);
-
-  /** Replaces {@link #UNSENT} while the port is short of memory. */
-  private static final WriteBufferWaterMark FEW_UNSENT =
-      new WriteBufferWaterMark(32 << 10, 64 << 10);
 
   /** The target size of the replies to concurrent reads. */
   static final int WINDOW_BYTES = 2 << 20;
@@ -67,6 +58,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
 
   private final RedisServer server;
   private final Channel channel;
+  private final Backlog backlog;
   private final long id;
   private final Deque<Call> waiting = new ArrayDeque<>();
   private final Deque<Started> replies = new ArrayDeque<>();
@@ -76,11 +68,6 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   private long runningBytes;
   private long heldBytes;
   private int runningReads;
-
-  /** The size of all replies so far, and how much of it {@link #hasReadMore} last saw sent. */
-  private long writtenBytes;
-
-  private long sentBytes;
 
   /** The limit on {@link #runningReads}. */
   private int readWindow = FIRST_WINDOW;
@@ -109,6 +96,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   private boolean isClosing;
 
   private volatile boolean hasInputEnded;
+  private boolean awaitsReceiverCheck;
 
   /**
    * Whether a write has started since there was last no pending reply. Otherwise reads need not
@@ -135,6 +123,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   Connection(RedisServer server, Channel channel, long id) {
     this.server = server;
     this.channel = channel;
+    this.backlog = new Backlog(channel);
     this.id = id;
   }
 
@@ -232,14 +221,29 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     if (event instanceof ChannelInputShutdownEvent) {
       hasInputEnded = true;
       leavePendingWrites();
+      checkReceiver();
       flushSoon();
     }
     context.fireUserEventTriggered(event);
   }
 
+  /** Holds back the waiting commands. Without a reply to come, unsent ones already do that. */
+  private void checkReceiver() {
+    if (waiting.size() > repeats && replies.size() + repeats > 0) {
+      awaitsReceiverCheck = true;
+      channel.pipeline().addFirst(new ReceiverCheck(this::receiverConfirmed));
+    }
+  }
+
+  private void receiverConfirmed() {
+    awaitsReceiverCheck = false;
+    advance();
+  }
+
   /** A client that does not wait for its replies may read its writes on another connection. */
   private void leavePendingWrites() {
-    if (followsWrites && !replies.isEmpty()) {
+    // An exclusive command, such as EXEC, may write too.
+    if ((followsWrites || isBlocked) && !replies.isEmpty()) {
       server.executor().orderReads();
     }
   }
@@ -269,6 +273,10 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     // Keep reading from a client that does not read its replies: it may be writing its whole
     // pipeline first, and would otherwise deadlock.
     channel.config().setAutoRead(!isClosing && (hasCapacity || !channel.isWritable()));
+    if (!hasCapacity) {
+      // A close would go unnoticed while the socket is not read.
+      leavePendingWrites();
+    }
     count();
   }
 
@@ -284,27 +292,12 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
    * limit, so that one such reply alone does not close its connection.
    */
   private long unsentBytes() {
-    long bytes = Math.max(0, backlogBytes() - server.replyTurns().extraBytes(this));
-    return Math.min(bytes, Math.max(UNSENT.high(), server.maxHeldBytes() / 2));
+    long bytes = Math.max(0, backlog.bytes() - server.replyTurns().extraBytes(this));
+    return Math.min(bytes, Math.max(Backlog.UNSENT.high(), server.maxHeldBytes() / 2));
   }
 
-  /** Returns the full size of the replies that are not completely sent. */
-  long backlogBytes() {
-    ChannelOutboundBuffer unsent = channel.unsafe().outboundBuffer();
-    return unsent == null ? 0 : unsent.totalPendingWriteBytes();
-  }
-
-  /** Returns whether the client has a backlog, and has read some since the previous call. */
-  boolean hasReadMore() {
-    ChannelOutboundBuffer unsent = channel.unsafe().outboundBuffer();
-    if (unsent == null || unsent.isEmpty()) {
-      return false;
-    }
-    // The kernel asks for more only when a third of its buffer is free, which can be megabytes.
-    ((NioUnsafe) channel.unsafe()).forceFlush();
-    long before = sentBytes;
-    sentBytes = writtenBytes - backlogBytes() + unsent.currentProgress();
-    return sentBytes > before;
+  Backlog backlog() {
+    return backlog;
   }
 
   private boolean mayStart(Call call) {
@@ -315,6 +308,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     return isItsTurn
         && !isBlocked
         && !awaitsTurn
+        && (!awaitsReceiverCheck || repeats > 0)
         && !isClosing
         && replies.size() < MAX_PENDING
         && channel.isWritable();
@@ -453,8 +447,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     if (out == null) {
       return;
     }
-    writtenBytes += out.readableBytes();
-    channel.config().setWriteBufferWaterMark(server.isShortOfMemory() ? FEW_UNSENT : UNSENT);
+    backlog.add(out.readableBytes(), server.isShortOfMemory());
     if (out.readableBytes() > SMALL_BYTES) {
       channel.writeAndFlush(out).addListener(sent -> count());
     } else {

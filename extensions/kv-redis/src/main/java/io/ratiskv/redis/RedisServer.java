@@ -108,7 +108,7 @@ public final class RedisServer implements AutoCloseable {
             .option(ChannelOption.SO_BACKLOG, BACKLOG)
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
-            .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, Connection.UNSENT)
+            .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, Backlog.UNSENT)
             .childHandler(
                 new ChannelInitializer<Channel>() {
                   @Override

@@ -88,7 +88,7 @@ final class ReplyTurns {
    * reply may take three times the limit, beside the half that the others hold.
    */
   private boolean fitsWithExtra(Turn turn) {
-    long backlogs = server.handlers().mapToLong(Connection::backlogBytes).sum();
+    long backlogs = server.handlers().mapToLong(each -> each.backlog().bytes()).sum();
     return backlogs + turn.bytes <= server.maxHeldBytes() / 2 * 7;
   }
 
@@ -105,7 +105,8 @@ final class ReplyTurns {
   }
 
   private void review() {
-    List<Connection> advanced = server.handlers().filter(Connection::hasReadMore).toList();
+    List<Connection> advanced =
+        server.handlers().filter(each -> each.backlog().hasReadMore()).toList();
     if (hasBegun) {
       // That has sent the rest of a reply, and ended the wait.
       return;
@@ -134,8 +135,9 @@ final class ReplyTurns {
               .handlers()
               .filter(
                   each ->
-                      each.backlogBytes() > Connection.WINDOW_BYTES && !readers.containsKey(each))
-              .max(Comparator.comparingLong(Connection::backlogBytes));
+                      each.backlog().bytes() > Connection.WINDOW_BYTES
+                          && !readers.containsKey(each))
+              .max(Comparator.comparingLong(each -> each.backlog().bytes()));
       if (stalled.isPresent()) {
         server.closeForBacklog(stalled.get());
       } else if (readers.isEmpty()) {
