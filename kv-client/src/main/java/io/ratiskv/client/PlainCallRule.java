@@ -44,6 +44,9 @@ final class PlainCallRule {
   /** Null until the first plain read. */
   private @Nullable PlainReads plainReads;
 
+  /** An overwritten key that a plain call has read at another version; null if there is none. */
+  private @Nullable ByteString outdated;
+
   private boolean isOutside;
   private boolean hasViolation;
 
@@ -123,9 +126,17 @@ final class PlainCallRule {
     }
   }
 
-  /** Checks the plain reads that came after a buffered write, once the function has returned. */
+  /**
+   * Checks the plain reads that came after a buffered write, once the function has returned.
+   *
+   * @throws TxConflict in strict mode, if a write may rest on an outdated plain read
+   */
   void checkCommit(Tx tx) {
     overwritten.forEach(key -> checkOverwrite(tx, key));
+    if (isStrict && outdated != null) {
+      throw tx.fail(
+          new TxConflict(TxConflict.describe(outdated) + ", which a plain call has read"));
+    }
   }
 
   private void checkOverwrite(Tx tx, ByteString key) {
@@ -133,17 +144,17 @@ final class PlainCallRule {
       return;
     }
     if (!isRead(key)) {
-      reportOverwrite(tx, key, "which only a plain call has read");
+      report(tx, describeOverwrite(key, "which only a plain call has read"));
     } else if (plainReads.disagreesWith(key, reads.versionOf(key))) {
-      reportOverwrite(tx, key, "which a plain call has read at another version");
+      // The plain read may be a harmless check, which must not fail because of another writer.
+      outdated = key;
+      warn(describeOverwrite(key, "which a plain call has read at another version"));
     }
   }
 
-  private void reportOverwrite(Tx tx, ByteString key, String clause) {
-    report(
-        tx,
-        "the transaction overwrites or deletes %s, %s, so a concurrent update can be lost"
-            .formatted(TxConflict.describe(key), clause));
+  private static String describeOverwrite(ByteString key, String clause) {
+    return "the transaction overwrites or deletes %s, %s, so a concurrent update can be lost"
+        .formatted(TxConflict.describe(key), clause);
   }
 
   private boolean isRead(ByteString key) {
@@ -159,14 +170,20 @@ final class PlainCallRule {
   }
 
   private void report(Tx tx, String violation) {
-    String message =
-        "transact: "
-            + violation
-            + ". Use tx or tx.map(map) instead of the plain call, or wrap it in tx.outside(...) if"
-            + " it is intended";
     if (isStrict) {
-      throw tx.fail(new IllegalStateException(message));
+      throw tx.fail(new IllegalStateException(message(violation)));
     }
+    warn(violation);
+  }
+
+  private static String message(String violation) {
+    return "transact: "
+        + violation
+        + ". Use tx or tx.map(map) instead of the plain call, or wrap it in tx.outside(...) if"
+        + " it is intended";
+  }
+
+  private void warn(String violation) {
     if (hasViolation) {
       return;
     }
@@ -175,7 +192,7 @@ final class PlainCallRule {
     if (warned.size() < MAX_WARNINGS_PER_CLASS && warned.add(callPath())) {
       LOG.warn(
           "{}. This is logged once for each function",
-          message,
+          message(violation),
           new IllegalStateException("a plain call in the function of transact"));
     }
   }

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -266,8 +267,23 @@ class PlainCallRuleTest {
     CompletableFuture.runAsync(write).join();
   }
 
+  /** Changes the key between two reads of the first attempt, which must then not commit. */
+  private void assertRunsAgain(Consumer<Tx> firstRead, Runnable change, Consumer<Tx> secondRead) {
+    AtomicInteger attempts = new AtomicInteger();
+    run(
+        tx -> {
+          firstRead.accept(tx);
+          if (attempts.incrementAndGet() == 1) {
+            meanwhile(change);
+          }
+          secondRead.accept(tx);
+          tx.put(KEY, attempts.toString());
+        });
+    assertThat(stock).containsEntry("pears", 2L);
+  }
+
   @Test
-  void aLaterReadOfAnotherVersionDoesNotExcuseAPlainRead() {
+  void aPlainReadOfAnOlderVersionMakesTheFunctionRunAgain() {
     List<Supplier<?>> plainReads =
         List.of(
             () -> stock.get("pears"),
@@ -279,32 +295,22 @@ class PlainCallRuleTest {
             () -> stock.computeIfAbsent("pears", item -> 0L));
     for (Supplier<?> read : plainReads) {
       for (Consumer<Tx> reread : List.<Consumer<Tx>>of(tx -> tx.get(KEY), tx -> tx.scan(RANGE))) {
-        assertStopped(
-            tx -> {
-              var unused = read.get();
-              meanwhile(this::fillStock);
-              reread.accept(tx);
-              kv.get(KEY);
-              tx.put(KEY, "4");
-            });
+        assertRunsAgain(
+            tx -> assertThat(read.get()).isNotNull(),
+            this::fillStock,
+            reread.andThen(tx -> kv.get(KEY)));
       }
     }
   }
 
   @Test
   void aKeyThatIsDeletedOrCreatedBetweenTheTwoReadsHasAnotherVersion() {
-    for (Runnable change : List.<Runnable>of(() -> kv.delete(KEY), this::fillStock)) {
-      Consumer<Tx> save =
-          tx -> {
-            kv.get(KEY);
-            meanwhile(change);
-            tx.get(KEY);
-            tx.put(KEY, "4");
-          };
-      assertThatIllegalStateException()
-          .isThrownBy(() -> run(save))
-          .withMessageContainingAll(KEY, "another version");
-    }
+    assertRunsAgain(tx -> kv.get(KEY), () -> kv.delete(KEY), tx -> tx.get(KEY));
+    assertRunsAgain(tx -> tx.get(KEY), () -> kv.delete(KEY), tx -> kv.get(KEY));
+    kv.delete(KEY);
+    assertRunsAgain(tx -> kv.get(KEY), this::fillStock, tx -> tx.get(KEY));
+    kv.delete(KEY);
+    assertRunsAgain(tx -> tx.get(KEY), this::fillStock, tx -> kv.get(KEY));
   }
 
   @Test
