@@ -73,7 +73,7 @@ class GeneratedHistoriesTest {
     Seeds.forEach(
         count,
         random -> {
-          List<Operation> mixed = Simulation.run(Plan.tiny(false), random);
+          List<Operation> mixed = withoutVersions(Simulation.run(Plan.tiny(false), random));
           compareGeneral(change.apply(mixed, random));
           List<Operation> tokens = withoutVersions(Simulation.run(Plan.tiny(true), random));
           compare(change.apply(tokens, random), true);
@@ -81,7 +81,7 @@ class GeneratedHistoriesTest {
     bothHappened(2 * count);
   }
 
-  /** Removes the versions, because only one of the checkers considers them. */
+  /** Removes the versions, which the oracle ignores. */
   private static List<Operation> withoutVersions(List<Operation> history) {
     return history.stream()
         .map(

@@ -12,11 +12,13 @@ import java.util.SplittableRandom;
  * <p>A configuration is the set of operations placed so far, plus the resulting state. A set's hash
  * is the XOR of its members' random numbers, so each step updates it incrementally.
  *
+ * <p>Operations that returned a version must be placed in the order of their versions. That keeps
+ * the search short after an outage, during which many calls overlap.
+ *
  * <p>Operations with an unknown outcome need not be placed, since they could follow all others.
  * They are tried last, so that none is used up unnecessarily.
  */
 final class KeySearch {
-  private static final int MAX_NODES = 4_000_000;
   private static final int STEPS_PER_LOOK_AT_CLOCK = 1024;
 
   private final List<Operation> operations;
@@ -25,6 +27,11 @@ final class KeySearch {
   private final SeenSet seen = new SeenSet();
   private final long[] high;
   private final long[] low;
+
+  /** The {@linkplain Operation#rank ranks} in ascending order, and how many of them are placed. */
+  private final long[] ranks;
+
+  private int placedRanks;
 
   /** The operations placed so far, and the state before each of them. */
   private final int[] placed;
@@ -48,6 +55,12 @@ final class KeySearch {
     this.timeline = new Timeline(operations);
     this.register = new Register(operations);
     this.toPlace = (int) operations.stream().filter(Operation::isOk).count();
+    this.ranks =
+        operations.stream()
+            .mapToLong(Operation::rank)
+            .filter(rank -> rank != Operation.NO_RANK)
+            .sorted()
+            .toArray();
     this.placed = new int[count];
     this.met = new int[count];
     this.deadEnd = new DeadEnd(operations, register);
@@ -61,7 +74,7 @@ final class KeySearch {
     long start = System.nanoTime();
     int operation = timeline.first();
     for (long steps = 1; toPlace > 0; steps++) {
-      if (seen.size() > maxStates || register.nodes() > MAX_NODES) {
+      if (seen.size() > maxStates) {
         return unknown("after " + seen.size() + " states");
       }
       if (steps % STEPS_PER_LOOK_AT_CLOCK == 0 && System.nanoTime() - start > maxTime.toNanos()) {
@@ -92,6 +105,10 @@ final class KeySearch {
 
   /** Places the operation next, unless that is invalid or leads to a visited configuration. */
   private boolean place(int operation) {
+    long rank = operations.get(operation).rank();
+    if (rank != Operation.NO_RANK && rank != ranks[placedRanks]) {
+      return false;
+    }
     int after = register.step(state, operation);
     if (after == Register.REFUSED || isHopeless(operation, after)) {
       return false;
@@ -108,6 +125,7 @@ final class KeySearch {
     setHigh = newHigh;
     setLow = newLow;
     state = after;
+    placedRanks += rank == Operation.NO_RANK ? 0 : 1;
     toPlace -= operations.get(operation).isOk() ? 1 : 0;
     return true;
   }
@@ -139,6 +157,7 @@ final class KeySearch {
     setHigh ^= high[operation];
     setLow ^= low[operation];
     timeline.unlift(operation);
+    placedRanks -= operations.get(operation).rank() == Operation.NO_RANK ? 0 : 1;
     toPlace += operations.get(operation).isOk() ? 1 : 0;
     return operation;
   }

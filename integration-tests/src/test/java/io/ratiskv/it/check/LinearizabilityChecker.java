@@ -14,9 +14,9 @@ import java.util.TreeMap;
  * operation could have taken effect atomically between its call and its return, with the recorded
  * results. Operations are independent, so a client may have several in flight.
  *
- * <p>It uses the values that gets read, the lengths that appends returned, and whether deletes and
- * puts-if-absent found a value, but not the versions. It is exact, and exponential in the worst
- * case: stay within 200 operations per key and 2 % unknown outcomes.
+ * <p>It uses the values that gets read, the lengths that appends returned, whether deletes and
+ * puts-if-absent found a value, and the order of the versions. It is exact, and exponential in the
+ * number of a key's concurrent operations that returned no version.
  */
 public final class LinearizabilityChecker {
   private static final long MAX_STATES_PER_KEY = 5_000_000;

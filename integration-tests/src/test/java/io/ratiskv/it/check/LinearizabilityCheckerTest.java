@@ -28,7 +28,7 @@ class LinearizabilityCheckerTest {
     assertThat(verdict.explanation())
         .contains("key k: the longest order has 2 of 4 operations")
         .containsSubsequence("#1 client 1 append k \"a\"", "#2 client 2 append k \"b\"")
-        .contains("the value is then \"ab\"")
+        .contains("the value is then 2 bytes that no get has read")
         .contains("#3 client 3 put k \"later\"")
         .contains("before the end of\n    #4 client 4 get k -> \"a\" [40..50 ns]")
         .doesNotContain("fine");
@@ -43,16 +43,30 @@ class LinearizabilityCheckerTest {
 
   @Test
   void theCheckerGivesUpAtItsTimeLimit() {
-    Verdict verdict = LinearizabilityChecker.check(hard(12), Long.MAX_VALUE, Duration.ofMillis(1));
+    Verdict verdict = LinearizabilityChecker.check(hard(30), Long.MAX_VALUE, Duration.ofMillis(1));
     assertThat(verdict.kind()).isEqualTo(Verdict.Kind.UNKNOWN);
     assertThat(verdict.explanation()).contains("PT0.001S");
   }
 
   @Test
-  void theCheckerGivesUpAtItsMemoryLimit() {
-    Verdict verdict = LinearizabilityChecker.check(hard(12), Long.MAX_VALUE, LONG);
-    assertThat(verdict.kind()).isEqualTo(Verdict.Kind.UNKNOWN);
-    assertThat(verdict.explanation()).contains("states");
+  void ordersOfAppendsThatNoGetTellsApartAreSearchedOnce() {
+    Verdict verdict = LinearizabilityChecker.check(hard(12), 1 << 12, LONG);
+
+    assertThat(verdict.kind()).isEqualTo(Verdict.Kind.NOT_LINEARIZABLE);
+  }
+
+  @Test
+  void versionsDecideTheOrderOfWritesThatWaitedThroughAnOutage() {
+    Script script = new Script();
+    for (int i = 0; i < 40; i++) {
+      script.put(i, "k", "v" + i, i, 100).version(40 - i);
+    }
+    List<Operation> fresh = script.get(0, "k", "v0", 110, 120).version(40).operations();
+    List<Operation> stale = script.get(0, "k", "v1", 130, 140).version(39).operations();
+
+    assertThat(LinearizabilityChecker.check(fresh, 100, LONG)).isEqualTo(Verdict.LINEARIZABLE);
+    assertThat(LinearizabilityChecker.check(stale, 100, LONG).kind())
+        .isEqualTo(Verdict.Kind.NOT_LINEARIZABLE);
   }
 
   @Test

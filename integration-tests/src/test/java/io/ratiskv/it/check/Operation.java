@@ -27,6 +27,8 @@ public record Operation(
   /** A time later than all others. */
   public static final long NEVER = Long.MAX_VALUE;
 
+  static final long NO_RANK = -1;
+
   private static final int SHOWN_CHARS = 60;
 
   /** The type of an operation. */
@@ -83,6 +85,20 @@ public record Operation(
       case PUT_IF_ABSENT -> !output.found();
       case DELETE -> output.found();
     };
+  }
+
+  /**
+   * Returns a number that orders the writes of a key by version, each followed by the operations
+   * that saw it; {@link #NO_RANK} if the result names no write.
+   */
+  long rank() {
+    if (!isOk() || output.version() == Output.UNSAID) {
+      return NO_RANK;
+    }
+    if (hasOwnVersion()) {
+      return 2 * output.version();
+    }
+    return output.found() ? 2 * output.version() + 1 : NO_RANK;
   }
 
   /** Returns the latest time at which it can take effect; {@link #NEVER} unless it succeeded. */

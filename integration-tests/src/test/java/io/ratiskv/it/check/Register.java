@@ -96,11 +96,6 @@ final class Register {
     };
   }
 
-  /** Returns the memory that the states use, in nodes of about 17 bytes. */
-  int nodes() {
-    return values.size();
-  }
-
   String describe(int state) {
     return values.describe(state);
   }

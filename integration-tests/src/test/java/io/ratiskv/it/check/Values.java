@@ -8,7 +8,9 @@ import java.util.Arrays;
  * never compares strings.
  *
  * <p>A value is a node in a byte trie, spelled by the path from {@link #EMPTY}. An append walks
- * down from the node of the old value.
+ * down from the node of the old value. If it leaves the trie, no get has read that value or an
+ * extension of it. Such <em>unread</em> values can only be told apart by their length, so those of
+ * one length share a number. Otherwise each order of the same appends would be another state.
  */
 final class Values {
   /** The key is missing. */
@@ -16,6 +18,9 @@ final class Values {
 
   /** The key has an empty value. */
   static final int EMPTY = 1;
+
+  /** An unread value is this number minus its length. */
+  private static final int UNREAD = -2;
 
   /** Marks the end of a child list; {@link #ABSENT} is never a child. */
   private static final int NONE = ABSENT;
@@ -29,21 +34,31 @@ final class Values {
   private int[] length = new int[FIRST_CAPACITY];
   private byte[] last = new byte[FIRST_CAPACITY];
 
+  /** Adds a value to the trie. Call it for all values that were read before the first append. */
   int of(byte[] value) {
-    return append(EMPTY, value);
+    int node = EMPTY;
+    for (byte next : value) {
+      int below = find(node, next);
+      node = below == NONE ? add(node, next) : below;
+    }
+    return node;
   }
 
   /** Returns the value after appending the bytes. An absent value counts as empty. */
   int append(int value, byte[] tail) {
     int node = value == ABSENT ? EMPTY : value;
-    for (byte next : tail) {
-      int below = child[node];
-      while (below != NONE && last[below] != next) {
-        below = sibling[below];
-      }
-      node = below == NONE ? add(node, next) : below;
+    for (int i = 0; i < tail.length && node > NONE; i++) {
+      node = find(node, tail[i]);
     }
-    return node;
+    return node > NONE ? node : UNREAD - (length(value) + tail.length);
+  }
+
+  private int find(int above, byte next) {
+    int below = child[above];
+    while (below != NONE && last[below] != next) {
+      below = sibling[below];
+    }
+    return below;
   }
 
   private int add(int above, byte next) {
@@ -69,7 +84,7 @@ final class Values {
 
   /** Returns whether zero or more appends can turn {@code prefix} into {@code value}. */
   boolean isPrefix(int prefix, int value) {
-    if (prefix == ABSENT || value == ABSENT) {
+    if (prefix <= UNREAD || prefix == ABSENT || value == ABSENT) {
       return prefix == ABSENT;
     }
     int node = value;
@@ -81,17 +96,15 @@ final class Values {
 
   /** Returns the value's length in bytes. */
   int length(int value) {
-    return length[value];
-  }
-
-  /** Returns the number of nodes. */
-  int size() {
-    return size;
+    return value <= UNREAD ? UNREAD - value : length[value];
   }
 
   String describe(int value) {
     if (value == ABSENT) {
       return "not found";
+    }
+    if (value <= UNREAD) {
+      return length(value) + " bytes that no get has read";
     }
     byte[] bytes = new byte[length[value]];
     int node = value;
