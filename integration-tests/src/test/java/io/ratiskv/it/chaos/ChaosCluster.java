@@ -38,6 +38,11 @@ interface ChaosCluster extends AutoCloseable {
         () -> leader().filter(now -> !now.equals(id)).isPresent());
   }
 
+  /** Returns how many calls must succeed after a fault before the next one is injected. */
+  default int callsAfterEachFault() {
+    return 0;
+  }
+
   /** Creates the faults for one run on this cluster. */
   List<Fault> faults();
 

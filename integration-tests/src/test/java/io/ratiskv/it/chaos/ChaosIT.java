@@ -47,7 +47,6 @@ class ChaosIT {
     ChaosReport report =
         new ChaosRun(ProxiedCluster.target(), seed, Duration.ofSeconds(10))
             .withEveryFault()
-            .withCallsAfterEachFault(500)
             .requiring(EnumSet.of(Event.LEADER_CHANGE, Event.RESTART))
             .run();
     LOG.warn("distant servers: {} {}", report, report.faults());

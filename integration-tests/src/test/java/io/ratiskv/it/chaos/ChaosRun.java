@@ -47,7 +47,6 @@ final class ChaosRun {
       new History(e -> e instanceof KvException k && k.outcome() == Outcome.NOT_APPLIED);
   private Set<Event> required = EnumSet.noneOf(Event.class);
   private boolean everyFault;
-  private int callsAfterFault;
   private long calmRate;
   private long answered;
 
@@ -71,16 +70,6 @@ final class ChaosRun {
   /** Extends the run until each fault has been injected once, however long that takes. */
   ChaosRun withEveryFault() {
     everyFault = true;
-    return this;
-  }
-
-  /**
-   * Waits for this many successful calls after each fault. If the clients depend on one server,
-   * consecutive faults would otherwise merge into one outage. It would outlast their sessions, and
-   * the later faults would find no calls in flight.
-   */
-  ChaosRun withCallsAfterEachFault(int calls) {
-    callsAfterFault = calls;
     return this;
   }
 
@@ -211,7 +200,7 @@ final class ChaosRun {
       if (!log.found().isEmpty()) {
         throw new AssertionError("given up for what stands in the log");
       }
-      long enough = load.answered() + callsAfterFault;
+      long enough = load.answered() + cluster.callsAfterEachFault();
       Eventually.until("the clients are served again", () -> load.answered() >= enough);
       left = left || AbandonedSession.leave(cluster);
     }

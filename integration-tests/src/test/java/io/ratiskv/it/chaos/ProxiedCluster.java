@@ -93,6 +93,15 @@ final class ProxiedCluster implements ChaosCluster {
         kill("kill-any", random -> ids().get(random.nextInt(ids().size())), id -> {}));
   }
 
+  /**
+   * The clients depend on one server, so consecutive faults would merge into one outage. It would
+   * outlast their sessions, and the later faults would find no calls in flight.
+   */
+  @Override
+  public int callsAfterEachFault() {
+    return 500;
+  }
+
   private Fault kill(String name, Function<Random, String> choice, Consumer<String> afterKill) {
     List<String> down = new ArrayList<>();
     return new ScriptedFault(
