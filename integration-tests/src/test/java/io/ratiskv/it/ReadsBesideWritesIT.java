@@ -8,6 +8,7 @@ import io.ratiskv.client.Codec;
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.Firewall;
 import io.ratiskv.client.GetResult;
+import io.ratiskv.client.If;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
@@ -34,6 +35,7 @@ import org.apache.ratis.thirdparty.io.grpc.Grpc;
 import org.apache.ratis.thirdparty.io.grpc.InsecureChannelCredentials;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -77,6 +79,37 @@ class ReadsBesideWritesIT {
         aRedisGetFollowsTheSetOfAClosedConnection(redis.address(), sent, direct);
       }
       theWaitingCommandsOfAClosedConnectionOverwriteNoLaterSet(redis, direct);
+    }
+  }
+
+  @Test
+  void aCompareAndSetLoopThatReadsThroughAnotherClientSeesPendingWritesAfterItsConflicts()
+      throws Exception {
+    cluster.start();
+    try (KvClient reader = client().build();
+        KvClient writer = client().build();
+        KvClient other = client().build()) {
+      // Conflicts are remembered for only a second, so a pause of the JVM needs another attempt.
+      Eventually.until(
+          "a get sees the pending write",
+          () -> {
+            for (int conflicts = 0; conflicts < 2; conflicts++) {
+              long outdated = writer.put(KEY, "older").version();
+              writer.put(KEY, "old");
+              assertThat(writer.put(KEY, "lost", If.version(outdated)).applied()).isFalse();
+              reader.async().get(KEY).join();
+            }
+            holdCommits();
+            var put = writer.async().put(KEY, "new");
+            awaitPendingRequests(1);
+            var get = reader.async().get(KEY);
+            Eventually.until("the get has arrived", () -> get.isDone() || pendingRequests() >= 2);
+            // This leadership check also confirms the earlier get.
+            assertThat(other.get("absent").found()).isFalse();
+            cluster.heal();
+            put.join();
+            return get.join().valueAsString().equals("new");
+          });
     }
   }
 
@@ -221,16 +254,18 @@ class ReadsBesideWritesIT {
   }
 
   private void awaitPendingRequests(int count) {
+    Eventually.until(count + " requests wait in the leader", () -> pendingRequests() >= count);
+  }
+
+  private long pendingRequests() {
     int port = cluster.port(cluster.leader());
     ManagedChannel channel =
         Grpc.newChannelBuilderForAddress("127.0.0.1", port, InsecureChannelCredentials.create())
             .build();
     try {
-      var admin = AdminGrpc.newBlockingStub(channel);
-      Eventually.until(
-          count + " requests wait in the leader",
-          () ->
-              admin.getStatus(GetStatusRequest.getDefaultInstance()).getPendingRequests() >= count);
+      return AdminGrpc.newBlockingStub(channel)
+          .getStatus(GetStatusRequest.getDefaultInstance())
+          .getPendingRequests();
     } finally {
       channel.shutdownNow();
     }

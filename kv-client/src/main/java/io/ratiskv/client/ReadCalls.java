@@ -36,7 +36,10 @@ final class ReadCalls {
     return calls.submit(
         Kind.GET,
         ordered(call),
-        results -> plainReads.addResult(keys.get(0), new GetResult(results.get(0))));
+        results -> {
+          calls.conflicts().addReported(keys, results, direct);
+          return plainReads.addResult(keys.get(0), new GetResult(results.get(0)));
+        });
   }
 
   /** Starts a stale get, which no listener or tracer sees. */
@@ -112,6 +115,7 @@ final class ReadCalls {
         kind,
         ordered(call),
         all -> {
+          calls.conflicts().addReported(call.keys(), all, direct);
           List<GetResult> results =
               all.stream().map(one -> new GetResult(one, call.droppedValues())).toList();
           return result.apply(new Versioned(results, call.epoch(), call.storeVersion()));

@@ -1,6 +1,7 @@
 package io.ratiskv.client;
 
 import io.ratiskv.protocol.v1.Condition;
+import io.ratiskv.protocol.v1.ReadResult;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -8,10 +9,11 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers for a second at which keys a client has lost a compare-and-set. Its gets of those keys
- * then wait for the pending writes, because a value that is about to be replaced would only make it
- * lose again. The retry may run on any thread, as it does in the HTTP port. Correctness never
- * depends on this class, so keys may share a slot. Thread-safe.
+ * Remembers for a second at which keys a client has lost a compare-and-set, or which the leader has
+ * reported as contended. Its gets of those keys then wait for the pending writes, because a value
+ * that is about to be replaced would only cause another conflict. The retry may run on any thread,
+ * as it does in the HTTP port. Correctness never depends on this class, so keys may share a slot.
+ * Thread-safe.
  */
 final class RecentConflicts {
   private static final int SLOTS = 256;
@@ -36,7 +38,16 @@ final class RecentConflicts {
     }
   }
 
-  /** Returns whether a call of this kind has just lost at one of these keys. */
+  /** Records the keys that the results of a read report as contended. */
+  void addReported(List<ByteString> keys, List<ReadResult> results, boolean isBlocking) {
+    for (int i = 0; i < results.size(); i++) {
+      if (results.get(i).getContended()) {
+        add(hash(keys.get(i), isBlocking), System.nanoTime());
+      }
+    }
+  }
+
+  /** Returns whether a call of this kind has just met a conflict at one of these keys. */
   boolean includeAny(List<ByteString> keys, boolean isBlocking, long now) {
     for (ByteString key : keys) {
       int hash = hash(key, isBlocking);

@@ -18,6 +18,7 @@ import java.util.function.LongSupplier;
  *
  * @param isStale whether it is served from the local state, without a leadership check
  * @param denied the positions of the keys that the client may not read
+ * @param contended the positions of the {@link ContendedKeys}
  * @param clusterMillis supplies the cluster time, to compute the remaining TTL of expiring keys
  * @param sender the client that the read is attributed to
  * @param arrivedNanos the arrival time, from {@link System#nanoTime}
@@ -27,6 +28,7 @@ record ClientRead(
     Read read,
     boolean isStale,
     Set<Integer> denied,
+    Set<Integer> contended,
     LongSupplier clusterMillis,
     Client sender,
     int bytes,
@@ -38,7 +40,7 @@ record ClientRead(
       boolean isStale,
       Set<Integer> denied,
       LongSupplier clusterMillis) {
-    this(stream, read, isStale, denied, clusterMillis, Client.UNLISTED);
+    this(stream, read, isStale, denied, Set.of(), clusterMillis, Client.UNLISTED);
   }
 
   ClientRead(
@@ -46,6 +48,7 @@ record ClientRead(
       Read read,
       boolean isStale,
       Set<Integer> denied,
+      Set<Integer> contended,
       LongSupplier clusterMillis,
       Client sender) {
     this(
@@ -53,6 +56,7 @@ record ClientRead(
         read,
         isStale,
         denied,
+        contended,
         clusterMillis,
         sender,
         read.getSerializedSize(),

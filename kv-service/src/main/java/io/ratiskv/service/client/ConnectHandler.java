@@ -43,6 +43,7 @@ final class ConnectHandler implements StreamObserver<ClientMessage> {
   private final Committer committer;
   private final Handshakes handshakes;
   private final ExpectedWatches expectedWatches;
+  private final ContendedKeys contendedKeys;
   private final IdleTraffic idle;
   private boolean greeted;
 
@@ -57,12 +58,14 @@ final class ConnectHandler implements StreamObserver<ClientMessage> {
       ClientStream stream,
       Committer committer,
       Handshakes handshakes,
-      ExpectedWatches expectedWatches) {
+      ExpectedWatches expectedWatches,
+      ContendedKeys contendedKeys) {
     this.access = access;
     this.stream = stream;
     this.committer = committer;
     this.handshakes = handshakes;
     this.expectedWatches = expectedWatches;
+    this.contendedKeys = contendedKeys;
     this.idle = new IdleTraffic(committer, System.nanoTime());
     Refusal.Builder tooMany = access.checkStreamLimit();
     if (tooMany == null) {
@@ -147,7 +150,8 @@ final class ConnectHandler implements StreamObserver<ClientMessage> {
         } else {
           List<Operation> operations = decode(command);
           steps = OperationDecoder.steps(operations, isOnDisk);
-          observer = access.client().sent(operations, encoded);
+          Consumer<Reply> conflicts = contendedKeys.observer(stream, operations, encoded);
+          observer = access.client().sent(operations, encoded).andThen(conflicts);
         }
         refusal = refusal(command);
       }
@@ -268,8 +272,10 @@ final class ConnectHandler implements StreamObserver<ClientMessage> {
   /** Creates the request for a read, and applies the access rules unless it is rejected. */
   private ClientRead request(Read read, boolean isStale, Refusal.@Nullable Builder refusal) {
     Set<Integer> denied = refusal == null ? access.deniedReads(read.getKeysList()) : Set.of();
+    Set<Integer> contended =
+        refusal == null ? contendedKeys.read(stream, read.getKeysList()) : Set.of();
     return new ClientRead(
-        stream, read, isStale, denied, committer.clock()::millis, access.client());
+        stream, read, isStale, denied, contended, committer.clock()::millis, access.client());
   }
 
   private static void check(Read read) throws MalformedException {

@@ -27,6 +27,7 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
   private final Watches watches;
   private final ExpectedWatches expectedWatches;
   private final Callers callers;
+  private final ContendedKeys contendedKeys = new ContendedKeys(System::nanoTime);
 
   /** Creates a service that reports the epoch of its state. */
   KvGrpcService(
@@ -90,7 +91,12 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
   StreamObserver<ClientMessage> connect(
       Authorizer access, ServerCallStreamObserver<ServerMessage> out) {
     return new ConnectHandler(
-        access, sessions.stream(out, access.id()), committer, handshakes, expectedWatches);
+        access,
+        sessions.stream(out, access.id()),
+        committer,
+        handshakes,
+        expectedWatches,
+        contendedKeys);
   }
 
   @Override

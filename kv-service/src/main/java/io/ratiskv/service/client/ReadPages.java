@@ -183,7 +183,8 @@ final class ReadPages {
     } else {
       result
           .setExpiresAfterMillis(ttlMillis[position])
-          .setHasTtl(value.expires() && !value.isLeased());
+          .setHasTtl(value.expires() && !value.isLeased())
+          .setContended(request.read().getMayOvertake() && request.contended().contains(position));
     }
     return result.build();
   }

@@ -1,7 +1,5 @@
 package io.ratiskv.service.diagnostics;
 
-import io.ratiskv.protocol.FeatureLevel;
-import io.ratiskv.protocol.v1.BatchResult;
 import io.ratiskv.protocol.v1.Entry;
 import io.ratiskv.protocol.v1.LoadReport;
 import io.ratiskv.protocol.v1.Operation;
@@ -9,18 +7,14 @@ import io.ratiskv.protocol.v1.ReadResult;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.Transaction;
-import io.ratiskv.protocol.v1.TransactionResult;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.service.diagnostics.Tally.Event;
 import io.ratiskv.statemachine.core.Reply;
-import io.ratiskv.statemachine.core.decode.MalformedException;
-import io.ratiskv.statemachine.core.decode.OperationDecoder;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 
 /**
  * The requests of one period: exact counts for each client, and a {@link KeySample}. Thread-safe;
@@ -118,30 +112,11 @@ public final class LoadSample {
   }
 
   private void countFailures(Client client, ByteString encoded, Reply reply) {
-    if (!(reply instanceof Reply.Applied applied)) {
-      return;
-    }
-    try {
-      BatchResult result = BatchResult.parseFrom(applied.result());
-      List<TransactionResult> failed =
-          result.getTransactionsList().stream()
-              .filter(each -> result.getNumbers(each.getPosition()) == 0)
-              .toList();
-      if (!failed.isEmpty()) {
-        failed(client, OperationDecoder.decode(encoded, FeatureLevel.NEWEST), failed);
-      }
-    } catch (InvalidProtocolBufferException | MalformedException e) {
-      throw new IllegalStateException("bug: an applied batch cannot be decoded", e);
-    }
+    FailedCondition.of(encoded, reply).forEach(each -> failed(client, each.condition().getKey()));
   }
 
-  private synchronized void failed(
-      Client client, List<Operation> batch, List<TransactionResult> results) {
-    Tally own = tallyOf(client);
-    for (TransactionResult result : results) {
-      Transaction transaction = batch.get(result.getPosition()).getTransaction();
-      add(own, Event.FAILED_CONDITION, transaction.getWhen(result.getFailed()).getKey(), 0);
-    }
+  private synchronized void failed(Client client, ByteString key) {
+    add(tallyOf(client), Event.FAILED_CONDITION, key, 0);
   }
 
   private Tally tallyOf(Client client) {

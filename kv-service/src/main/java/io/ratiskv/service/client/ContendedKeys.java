@@ -1,0 +1,126 @@
+package io.ratiskv.service.client;
+
+import io.ratiskv.protocol.v1.Condition;
+import io.ratiskv.protocol.v1.Operation;
+import io.ratiskv.protocol.v1.Transaction;
+import io.ratiskv.service.diagnostics.Client;
+import io.ratiskv.service.diagnostics.FailedCondition;
+import io.ratiskv.statemachine.core.Reply;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the keys of compare-and-set loops that read through one client and write through another,
+ * as HTTP requests behind a load balancer do.
+ *
+ * <p>Such a loop keeps failing if its gets overtake pending writes, and only the leader can tell
+ * the reading client. A key is <em>contended</em> for a second after a client has failed there for
+ * the second time within a second, with a new expectation, and without reading the key itself.
+ *
+ * <p>Thread-safe. Correctness never depends on this class, so keys may share a slot, and one of two
+ * concurrent updates may be lost.
+ */
+final class ContendedKeys {
+  static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int SLOTS = 1024;
+
+  /**
+   * A failed comparison.
+   *
+   * @param hash what it is found by
+   * @param expectation a hash of the version or value that it expected
+   * @param clientReads whether its client has read the key during this series of conflicts
+   */
+  private record Conflict(int hash, int expectation, long nanos, boolean clientReads) {}
+
+  /** The conflicts of the last second. */
+  private static final class Table {
+    private final AtomicReferenceArray<@Nullable Conflict> slots =
+        new AtomicReferenceArray<>(SLOTS);
+
+    void put(Conflict conflict) {
+      slots.set(Math.floorMod(conflict.hash, SLOTS), conflict);
+    }
+
+    @Nullable Conflict get(int hash, long now) {
+      Conflict last = slots.get(Math.floorMod(hash, SLOTS));
+      return last != null && last.hash == hash && now - last.nanos < MEMORY_NANOS ? last : null;
+    }
+  }
+
+  private final Table byClientAndKey = new Table();
+  private final Table contended = new Table();
+  private final LongSupplier nanoTime;
+  private volatile long lastConflictNanos;
+
+  ContendedKeys(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+    this.lastConflictNanos = nanoTime.getAsLong() - MEMORY_NANOS;
+  }
+
+  /** Returns what records the conflicts in the reply to a batch. It keeps only the encoded form. */
+  Consumer<Reply> observer(Object client, List<Operation> batch, ByteString encoded) {
+    for (Operation operation : batch) {
+      Transaction transaction = operation.getTransaction();
+      for (Condition condition : transaction.getWhenList()) {
+        if (dependsOnGet(transaction, condition)) {
+          return reply -> FailedCondition.of(encoded, reply).forEach(each -> add(client, each));
+        }
+      }
+    }
+    return Client.NO_OBSERVER;
+  }
+
+  /** A transaction with a second branch handles its conflict itself. */
+  private static boolean dependsOnGet(Transaction transaction, Condition condition) {
+    return transaction.getOtherwiseCount() == 0
+        && (condition.getKind() == Condition.Kind.VALUE_IS
+            || (condition.getKind() == Condition.Kind.VERSION_IS && condition.getNumber() != 0));
+  }
+
+  private void add(Object client, FailedCondition failed) {
+    Condition condition = failed.condition();
+    if (!dependsOnGet(failed.transaction(), condition)) {
+      return;
+    }
+    long now = nanoTime.getAsLong();
+    int hash = hash(client, condition.getKey());
+    int expectation = Objects.hash(condition.getNumber(), condition.getValue());
+    Conflict last = byClientAndKey.get(hash, now);
+    byClientAndKey.put(new Conflict(hash, expectation, now, last != null && last.clientReads));
+    if (last != null && !last.clientReads && last.expectation != expectation) {
+      contended.put(new Conflict(condition.getKey().hashCode(), expectation, now, false));
+    }
+    lastConflictNanos = now;
+  }
+
+  /** Records a client's read, and returns the positions of its contended keys. */
+  Set<Integer> read(Object client, List<ByteString> keys) {
+    long now = nanoTime.getAsLong();
+    if (now - lastConflictNanos >= MEMORY_NANOS) {
+      return Set.of();
+    }
+    Set<Integer> positions = new HashSet<>();
+    for (int i = 0; i < keys.size(); i++) {
+      Conflict own = byClientAndKey.get(hash(client, keys.get(i)), now);
+      if (own != null) {
+        byClientAndKey.put(new Conflict(own.hash, own.expectation, own.nanos, true));
+      } else if (contended.get(keys.get(i).hashCode(), now) != null) {
+        positions.add(i);
+      }
+    }
+    return positions;
+  }
+
+  private static int hash(Object client, ByteString key) {
+    return 31 * client.hashCode() + key.hashCode();
+  }
+}
