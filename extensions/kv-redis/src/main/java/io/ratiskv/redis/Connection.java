@@ -59,6 +59,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   private final RedisServer server;
   private final Channel channel;
   private final Backlog backlog;
+  private final ReceiverCheck receiverCheck;
   private final long id;
   private final Deque<Call> waiting = new ArrayDeque<>();
   private final Deque<Started> replies = new ArrayDeque<>();
@@ -96,7 +97,6 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   private boolean isClosing;
 
   private volatile boolean hasInputEnded;
-  private boolean awaitsReceiverCheck;
 
   /**
    * Whether a write has started since there was last no pending reply. Otherwise reads need not
@@ -124,6 +124,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     this.server = server;
     this.channel = channel;
     this.backlog = new Backlog(channel);
+    this.receiverCheck = new ReceiverCheck(channel, this::advance);
     this.id = id;
   }
 
@@ -206,6 +207,9 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
 
   @Override
   protected void channelRead0(ChannelHandlerContext context, Call call) {
+    if (waiting.isEmpty() && replies.isEmpty()) {
+      receiverCheck.restartClock();
+    }
     waiting.add(call);
     waitingBytes += call.bytes();
     advance();
@@ -221,23 +225,13 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     if (event instanceof ChannelInputShutdownEvent) {
       hasInputEnded = true;
       leavePendingWrites();
-      checkReceiver();
+      // Without a reply to come, unsent ones already hold back the waiting commands.
+      if (waiting.size() > repeats && replies.size() + repeats > 0) {
+        receiverCheck.start();
+      }
       flushSoon();
     }
     context.fireUserEventTriggered(event);
-  }
-
-  /** Holds back the waiting commands. Without a reply to come, unsent ones already do that. */
-  private void checkReceiver() {
-    if (waiting.size() > repeats && replies.size() + repeats > 0) {
-      awaitsReceiverCheck = true;
-      channel.pipeline().addFirst(new ReceiverCheck(this::receiverConfirmed));
-    }
-  }
-
-  private void receiverConfirmed() {
-    awaitsReceiverCheck = false;
-    advance();
   }
 
   /** A client that does not wait for its replies may read its writes on another connection. */
@@ -267,6 +261,10 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
       start(call);
     }
     isAdvancing = false;
+    if (!channel.config().isAutoRead()) {
+      // The input of a long script may have ended already.
+      receiverCheck.restartClock();
+    }
     boolean hasCapacity =
         waiting.size() + replies.size() < MAX_PENDING
             && waitingBytes + runningBytes < CommandReader.MAX_BYTES;
@@ -308,7 +306,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     return isItsTurn
         && !isBlocked
         && !awaitsTurn
-        && (!awaitsReceiverCheck || repeats > 0)
+        && (!receiverCheck.isRunning() || repeats > 0)
         && !isClosing
         && replies.size() < MAX_PENDING
         && channel.isWritable();
