@@ -32,6 +32,7 @@ final class KeySearch {
   private final long[] ranks;
 
   private int placedRanks;
+  private final EquivalentWrites equivalents;
 
   /** The operations placed so far, and the state before each of them. */
   private final int[] placed;
@@ -61,6 +62,7 @@ final class KeySearch {
             .filter(rank -> rank != Operation.NO_RANK)
             .sorted()
             .toArray();
+    this.equivalents = new EquivalentWrites(operations);
     this.placed = new int[count];
     this.met = new int[count];
     this.deadEnd = new DeadEnd(operations, register);
@@ -106,7 +108,8 @@ final class KeySearch {
   /** Places the operation next, unless that is invalid or leads to a visited configuration. */
   private boolean place(int operation) {
     long rank = operations.get(operation).rank();
-    if (rank != Operation.NO_RANK && rank != ranks[placedRanks]) {
+    if ((rank != Operation.NO_RANK && rank != ranks[placedRanks])
+        || !equivalents.isNext(operation)) {
       return false;
     }
     int after = register.step(state, operation);
@@ -119,6 +122,7 @@ final class KeySearch {
       return false;
     }
     timeline.lift(operation);
+    equivalents.setPlaced(operation, true);
     placed[depth] = operation;
     met[depth] = state;
     depth++;
@@ -157,6 +161,7 @@ final class KeySearch {
     setHigh ^= high[operation];
     setLow ^= low[operation];
     timeline.unlift(operation);
+    equivalents.setPlaced(operation, false);
     placedRanks -= operations.get(operation).rank() == Operation.NO_RANK ? 0 : 1;
     toPlace += operations.get(operation).isOk() ? 1 : 0;
     return operation;

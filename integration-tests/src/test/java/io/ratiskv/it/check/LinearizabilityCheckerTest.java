@@ -70,6 +70,18 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
+  void manyUnknownWritesDoNotHideAStaleRead() {
+    Script script = new Script();
+    for (int i = 10; i < 30; i++) {
+      script.append(i, "k", "a" + i, i, i).unknown().put(i, "k", "p" + i, i, i).unknown();
+    }
+    script.put(0, "k", "old", 40, 50).put(0, "k", "new", 60, 70).get(0, "k", "old", 80, 90);
+
+    assertThat(LinearizabilityChecker.check(script.operations(), 100_000, LONG).kind())
+        .isEqualTo(Verdict.Kind.NOT_LINEARIZABLE);
+  }
+
+  @Test
   void theCheckerContinuesAfterGivingUpOnOneKey() {
     Script script = new Script();
     overlapping(script, 12);
