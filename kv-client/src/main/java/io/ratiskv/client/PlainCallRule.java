@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 final class PlainCallRule {
   private static final ClientLog LOG = ClientLog.of(Tx.class);
 
+  /** A plain read that is outdated this often will probably be outdated in every attempt. */
+  static final int MAX_OUTDATED_ATTEMPTS = 10;
+
   private static final int MAX_WARNINGS_PER_CLASS = 1_000;
   private static final List<String> LIBRARIES =
       List.of(Tx.class.getPackageName() + ".", "java.", "jdk.");
@@ -47,10 +50,15 @@ final class PlainCallRule {
   /** An overwritten key that a plain call has read at another version; null if there is none. */
   private @Nullable ByteString outdated;
 
+  /** How many attempts of this transaction have failed because of an outdated plain read. */
+  private int outdatedAttempts;
+
   private boolean isOutside;
   private boolean hasViolation;
 
-  PlainCallRule(ReadSet reads, Class<?> function, boolean isStrict) {
+  PlainCallRule(
+      ReadSet reads, Class<?> function, boolean isStrict, @Nullable PlainCallRule previous) {
+    this.outdatedAttempts = previous == null ? 0 : previous.outdatedAttempts;
     this.reads = reads;
     this.function = function;
     this.isStrict = isStrict;
@@ -130,10 +138,16 @@ final class PlainCallRule {
    * Checks the plain reads that came after a buffered write, once the function has returned.
    *
    * @throws TxConflict in strict mode, if a write may rest on an outdated plain read
+   * @throws IllegalStateException instead, if that has happened in too many attempts
    */
   void checkCommit(Tx tx) {
     overwritten.forEach(key -> checkOverwrite(tx, key));
     if (isStrict && outdated != null) {
+      if (++outdatedAttempts == MAX_OUTDATED_ATTEMPTS) {
+        String clause =
+            "which a plain call has read at another version in " + outdatedAttempts + " attempts";
+        report(tx, describeOverwrite(outdated, clause));
+      }
       throw tx.fail(
           new TxConflict(TxConflict.describe(outdated) + ", which a plain call has read"));
     }

@@ -113,7 +113,7 @@ final class TxRunner {
   }
 
   private Tx startAttempt(ReadSet reads, WriteSet writes, Class<?> function) {
-    rule = plainWrites == null ? null : new PlainCallRule(reads, function, calls.isStrict());
+    rule = plainWrites == null ? null : new PlainCallRule(reads, function, calls.isStrict(), rule);
     latest = new Tx(reads, writes, calls, rule);
     hasPlainWrite = false;
     if (plainWrites != null) {

@@ -304,6 +304,22 @@ class PlainCallRuleTest {
   }
 
   @Test
+  void aPlainReadThatIsAlwaysOutdatedIsStoppedInsteadOfRunningUntilTheTimeout() {
+    AtomicInteger attempts = new AtomicInteger();
+
+    assertStopped(
+        tx -> {
+          attempts.incrementAndGet();
+          kv.get(KEY);
+          meanwhile(this::fillStock);
+          tx.get(KEY);
+          tx.put(KEY, "4");
+        });
+
+    assertThat(attempts).hasValue(PlainCallRule.MAX_OUTDATED_ATTEMPTS);
+  }
+
+  @Test
   void aKeyThatIsDeletedOrCreatedBetweenTheTwoReadsHasAnotherVersion() {
     assertRunsAgain(tx -> kv.get(KEY), () -> kv.delete(KEY), tx -> tx.get(KEY));
     assertRunsAgain(tx -> tx.get(KEY), () -> kv.delete(KEY), tx -> kv.get(KEY));
