@@ -8,7 +8,6 @@ import io.ratiskv.client.Codec;
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.Firewall;
 import io.ratiskv.client.GetResult;
-import io.ratiskv.client.If;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
@@ -83,34 +82,49 @@ class ReadsBesideWritesIT {
   }
 
   @Test
-  void aCompareAndSetLoopThatReadsThroughAnotherClientSeesPendingWritesAfterItsConflicts()
-      throws Exception {
+  void aCompareAndSetLoopThatWritesElsewhereSeesPendingWritesAfterItsConflicts() throws Exception {
     cluster.start();
+    InetSocketAddress port = freeAddress();
     try (KvClient reader = client().build();
-        KvClient writer = client().build();
-        KvClient other = client().build()) {
+        KvClient rival = client().build();
+        Security none = Security.open(SecurityConfig.NONE);
+        DataApi api = new DataApi(client());
+        HttpServer server = HttpServer.open(port, none, List.of())) {
+      server.serve(api);
       // Conflicts are remembered for only a second, so a pause of the JVM needs another attempt.
       Eventually.until(
           "a get sees the pending write",
           () -> {
             for (int conflicts = 0; conflicts < 2; conflicts++) {
-              long outdated = writer.put(KEY, "older").version();
-              writer.put(KEY, "old");
-              assertThat(writer.put(KEY, "lost", If.version(outdated)).applied()).isFalse();
+              loseOverHttp(port, rival);
               reader.async().get(KEY).join();
             }
-            holdCommits();
-            var put = writer.async().put(KEY, "new");
-            awaitPendingRequests(1);
-            var get = reader.async().get(KEY);
-            Eventually.until("the get has arrived", () -> get.isDone() || pendingRequests() >= 2);
-            // This leadership check also confirms the earlier get.
-            assertThat(other.get("absent").found()).isFalse();
-            cluster.heal();
-            put.join();
-            return get.join().valueAsString().equals("new");
+            return getBesidePendingPut(reader, rival).equals("new");
           });
     }
+  }
+
+  private static void loseOverHttp(InetSocketAddress port, KvClient rival) {
+    long outdated = rival.put(KEY, "older").version();
+    long current = rival.put(KEY, "old").version();
+    String headers = "If-Match: \"" + outdated + "\"\r\nIdempotency-Key: " + outdated + "\r\nHost:";
+    String request = httpRequest("PUT", "lost").replace("Host:", headers);
+    assertThat(JvmServers.inBackground(() -> exchange(port, request)).join())
+        .startsWith("HTTP/1.1 412")
+        .contains("\"" + current + "\"");
+  }
+
+  private String getBesidePendingPut(KvClient reader, KvClient writer) {
+    holdCommits();
+    var put = JvmServers.inBackground(() -> writer.put(KEY, "new"));
+    awaitPendingRequests(1);
+    var get = reader.async().get(KEY);
+    Eventually.until("the get has arrived", () -> get.isDone() || pendingRequests() >= 2);
+    // This leadership check also confirms the earlier get.
+    assertThat(writer.get("absent").found()).isFalse();
+    cluster.heal();
+    put.join();
+    return get.join().valueAsString();
   }
 
   private void getsOvertakeAnotherThreadsPut(KvClient kv) {

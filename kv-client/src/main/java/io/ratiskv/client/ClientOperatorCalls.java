@@ -51,6 +51,11 @@ final class ClientOperatorCalls extends OperatorCalls<KvClient, KvAdmin> {
   }
 
   @Override
+  public long failedVersion(Object result) {
+    return ((TransactionResult) result).failedVersion();
+  }
+
+  @Override
   public void orderReads(KvClient client) {
     client.async().calls().engine().orderReads();
   }

@@ -15,6 +15,7 @@ public final class TransactionResult {
   private final boolean applied;
   private final long epoch;
   private final long version;
+  private final long failedVersion;
   private final @Nullable SelectedKey selected;
   private final List<Long> numbers = new ArrayList<>();
   private final BitSet gets = new BitSet();
@@ -34,6 +35,7 @@ public final class TransactionResult {
     this.applied = applied;
     this.epoch = epoch;
     this.version = version;
+    this.failedVersion = result.getFailedVersion();
     this.selected = result.hasSelection() ? new SelectedKey(result.getSelection()) : null;
     for (int i = 0; i < result.getNumbersCount(); i++) {
       Operation.Kind kind = i < branch.size() ? branch.get(i) : Operation.Kind.KIND_UNSPECIFIED;
@@ -93,6 +95,10 @@ public final class TransactionResult {
    */
   public String watchPosition() {
     return epoch + "-" + version;
+  }
+
+  long failedVersion() {
+    return failedVersion;
   }
 
   @Override

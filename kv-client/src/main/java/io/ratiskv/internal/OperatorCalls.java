@@ -52,6 +52,13 @@ public abstract class OperatorCalls<C, A> {
   /** Makes all later gets of a client see its writes so far. */
   public abstract void orderReads(C client);
 
+  /**
+   * Returns the version of the key whose condition failed; 0 if that key does not exist.
+   *
+   * @param result a {@code TransactionResult} that was not applied
+   */
+  public abstract long failedVersion(Object result);
+
   /** Opens a connection whose calls the server at the endpoint serves itself. */
   public abstract AdminConnection connect(A admin, String endpoint);
 

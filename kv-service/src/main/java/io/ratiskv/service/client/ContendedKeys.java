@@ -2,7 +2,6 @@ package io.ratiskv.service.client;
 
 import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
-import io.ratiskv.protocol.v1.Transaction;
 import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.service.diagnostics.FailedCondition;
 import io.ratiskv.statemachine.core.Reply;
@@ -69,9 +68,8 @@ final class ContendedKeys {
   /** Returns what records the conflicts in the reply to a batch. It keeps only the encoded form. */
   Consumer<Reply> observer(Object client, List<Operation> batch, ByteString encoded) {
     for (Operation operation : batch) {
-      Transaction transaction = operation.getTransaction();
-      for (Condition condition : transaction.getWhenList()) {
-        if (dependsOnGet(transaction, condition)) {
+      for (Condition condition : operation.getTransaction().getWhenList()) {
+        if (compares(condition)) {
           return reply -> FailedCondition.of(encoded, reply).forEach(each -> add(client, each));
         }
       }
@@ -79,16 +77,21 @@ final class ContendedKeys {
     return Client.NO_OBSERVER;
   }
 
-  /** A transaction with a second branch handles its conflict itself. */
-  private static boolean dependsOnGet(Transaction transaction, Condition condition) {
-    return transaction.getOtherwiseCount() == 0
-        && (condition.getKind() == Condition.Kind.VALUE_IS
-            || (condition.getKind() == Condition.Kind.VERSION_IS && condition.getNumber() != 0));
+  private static boolean compares(Condition condition) {
+    return condition.getKind() == Condition.Kind.VALUE_IS
+        || (condition.getKind() == Condition.Kind.VERSION_IS && condition.getNumber() != 0);
+  }
+
+  /** Returns whether the transaction's second branch reads or writes the key itself. */
+  private static boolean isHandled(FailedCondition failed) {
+    ByteString key = failed.condition().getKey();
+    return failed.transaction().getOtherwiseList().stream()
+        .anyMatch(each -> each.getKey().equals(key));
   }
 
   private void add(Object client, FailedCondition failed) {
     Condition condition = failed.condition();
-    if (!dependsOnGet(failed.transaction(), condition)) {
+    if (!compares(condition) || isHandled(failed)) {
       return;
     }
     long now = nanoTime.getAsLong();

@@ -8,6 +8,7 @@ import io.ratiskv.client.If;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.TransactionResult;
+import io.ratiskv.internal.OperatorCalls;
 import io.ratiskv.service.monitor.Answer;
 import io.ratiskv.service.monitor.HttpCall;
 import io.ratiskv.service.security.Action;
@@ -95,12 +96,12 @@ final class HttpWrite {
       if (id != null && result.value(0).found()) {
         return repeat(result.value(0), result.value(1).found());
       }
-      // An unconditional write does not require read permission, so it must not read the key.
-      GetResult present = isConditional ? kv.get(key) : null;
-      if (keepsTtl && present != null && present.leased()) {
+      if (keepsTtl && kv.get(key).leased()) {
         throw new HttpError(409, "nothing was changed: the key has a lease, and may be a lock");
       }
-      long version = present == null ? 0 : present.version();
+      // An unconditional write does not require read permission, so it must not reveal the version.
+      // A get here would hide from the leader that the caller reads at another server.
+      long version = isConditional ? OperatorCalls.get().failedVersion(result) : 0;
       if (!predicts || (isConditional && creates == (version == 0))) {
         throw conditionFailed(version);
       }

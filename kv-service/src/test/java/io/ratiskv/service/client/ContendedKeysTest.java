@@ -61,7 +61,7 @@ class ContendedKeysTest {
   }
 
   @Test
-  void successesCreationsAndTransactionsWithASecondBranchAreNoConflicts() {
+  void successesCreationsAndConflictsThatTheSecondBranchHandlesDelayNoReader() {
     send("writer", expecting(1), false);
     send("writer", expecting(2), true);
     send("writer", expecting(0), false);
