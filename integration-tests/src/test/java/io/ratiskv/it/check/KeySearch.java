@@ -97,8 +97,10 @@ final class KeySearch {
   }
 
   private Verdict unknown(String limit) {
+    long unknown = operations.stream().filter(operation -> !operation.isOk()).count();
     return Verdict.unknown(
-        "gave up key %s with %d operations %s".formatted(key(), operations.size(), limit));
+        "gave up key %s with %d operations (%d unknown) %s"
+            .formatted(key(), operations.size(), unknown, limit));
   }
 
   private String key() {
