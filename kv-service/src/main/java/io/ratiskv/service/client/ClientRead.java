@@ -18,7 +18,6 @@ import java.util.function.LongSupplier;
  *
  * @param isStale whether it is served from the local state, without a leadership check
  * @param denied the positions of the keys that the client may not read
- * @param contended the positions of the {@link ContendedKeys}
  * @param clusterMillis supplies the cluster time, to compute the remaining TTL of expiring keys
  * @param sender the client that the read is attributed to
  * @param arrivedNanos the arrival time, from {@link System#nanoTime}
@@ -28,7 +27,7 @@ record ClientRead(
     Read read,
     boolean isStale,
     Set<Integer> denied,
-    Set<Integer> contended,
+    ContendedKeys contendedKeys,
     LongSupplier clusterMillis,
     Client sender,
     int bytes,
@@ -40,7 +39,14 @@ record ClientRead(
       boolean isStale,
       Set<Integer> denied,
       LongSupplier clusterMillis) {
-    this(stream, read, isStale, denied, Set.of(), clusterMillis, Client.UNLISTED);
+    this(
+        stream,
+        read,
+        isStale,
+        denied,
+        new ContendedKeys(System::nanoTime),
+        clusterMillis,
+        Client.UNLISTED);
   }
 
   ClientRead(
@@ -48,7 +54,7 @@ record ClientRead(
       Read read,
       boolean isStale,
       Set<Integer> denied,
-      Set<Integer> contended,
+      ContendedKeys contendedKeys,
       LongSupplier clusterMillis,
       Client sender) {
     this(
@@ -56,7 +62,7 @@ record ClientRead(
         read,
         isStale,
         denied,
-        contended,
+        contendedKeys,
         clusterMillis,
         sender,
         read.getSerializedSize(),

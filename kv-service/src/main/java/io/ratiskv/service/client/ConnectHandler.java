@@ -272,10 +272,8 @@ final class ConnectHandler implements StreamObserver<ClientMessage> {
   /** Creates the request for a read, and applies the access rules unless it is rejected. */
   private ClientRead request(Read read, boolean isStale, Refusal.@Nullable Builder refusal) {
     Set<Integer> denied = refusal == null ? access.deniedReads(read.getKeysList()) : Set.of();
-    Set<Integer> contended =
-        refusal == null ? contendedKeys.read(stream, read.getKeysList()) : Set.of();
     return new ClientRead(
-        stream, read, isStale, denied, contended, committer.clock()::millis, access.client());
+        stream, read, isStale, denied, contendedKeys, committer.clock()::millis, access.client());
   }
 
   private static void check(Read read) throws MalformedException {

@@ -5,10 +5,8 @@ import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.service.diagnostics.FailedCondition;
 import io.ratiskv.statemachine.core.Reply;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
@@ -22,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Such a loop keeps failing if its gets overtake pending writes, and only the leader can tell
  * the reading client. A key is <em>contended</em> for a second after a client has failed there for
- * the second time within a second, with a new expectation, and without reading the key itself.
+ * the second time within a second, with a new expectation that cannot come from its own reads.
  *
  * <p>Thread-safe. Correctness never depends on this class, so keys may share a slot, and one of two
  * concurrent updates may be lost.
@@ -36,9 +34,10 @@ final class ContendedKeys {
    *
    * @param hash what it is found by
    * @param expectation a hash of the version or value that it expected
-   * @param clientReads whether its client has read the key during this series of conflicts
+   * @param readVersion the highest version of the key that its client has read during this series
+   *     of conflicts; 0 for none
    */
-  private record Conflict(int hash, int expectation, long nanos, boolean clientReads) {}
+  private record Conflict(int hash, int expectation, long nanos, long readVersion) {}
 
   /** The conflicts of the last second. */
   private static final class Table {
@@ -98,29 +97,29 @@ final class ContendedKeys {
     int hash = hash(client, condition.getKey());
     int expectation = Objects.hash(condition.getNumber(), condition.getValue());
     Conflict last = byClientAndKey.get(hash, now);
-    byClientAndKey.put(new Conflict(hash, expectation, now, last != null && last.clientReads));
-    if (last != null && !last.clientReads && last.expectation != expectation) {
-      contended.put(new Conflict(condition.getKey().hashCode(), expectation, now, false));
+    long readVersion = last == null ? 0 : last.readVersion;
+    byClientAndKey.put(new Conflict(hash, expectation, now, readVersion));
+    boolean wasReadElsewhere = readVersion == 0 || readVersion < condition.getNumber();
+    if (last != null && last.expectation != expectation && wasReadElsewhere) {
+      contended.put(new Conflict(condition.getKey().hashCode(), expectation, now, 0));
     }
     lastConflictNanos = now;
   }
 
-  /** Records a client's read, and returns the positions of its contended keys. */
-  Set<Integer> read(Object client, List<ByteString> keys) {
+  /**
+   * Records which version of a key a client has read, and returns whether to report the key as
+   * contended. A client that has just failed there needs no report.
+   */
+  boolean read(Object client, ByteString key, long version) {
     long now = nanoTime.getAsLong();
     if (now - lastConflictNanos >= MEMORY_NANOS) {
-      return Set.of();
+      return false;
     }
-    Set<Integer> positions = new HashSet<>();
-    for (int i = 0; i < keys.size(); i++) {
-      Conflict own = byClientAndKey.get(hash(client, keys.get(i)), now);
-      if (own != null) {
-        byClientAndKey.put(new Conflict(own.hash, own.expectation, own.nanos, true));
-      } else if (contended.get(keys.get(i).hashCode(), now) != null) {
-        positions.add(i);
-      }
+    Conflict own = byClientAndKey.get(hash(client, key), now);
+    if (own != null && own.readVersion < version) {
+      byClientAndKey.put(new Conflict(own.hash, own.expectation, own.nanos, version));
     }
-    return positions;
+    return own == null && contended.get(key.hashCode(), now) != null;
   }
 
   private static int hash(Object client, ByteString key) {

@@ -181,10 +181,12 @@ final class ReadPages {
     if (request.isStale()) {
       stream.metrics.scanned(1);
     } else {
+      ByteString key = request.read().getKeys(position);
+      boolean isContended = request.contendedKeys().read(stream, key, value.version());
       result
           .setExpiresAfterMillis(ttlMillis[position])
           .setHasTtl(value.expires() && !value.isLeased())
-          .setContended(request.read().getMayOvertake() && request.contended().contains(position));
+          .setContended(request.read().getMayOvertake() && isContended);
     }
     return result.build();
   }

@@ -100,7 +100,7 @@ final class HttpWrite {
         throw new HttpError(409, "nothing was changed: the key has a lease, and may be a lock");
       }
       // An unconditional write does not require read permission, so it must not reveal the version.
-      // A get here would hide from the leader that the caller reads at another server.
+      // A get here could hide from the leader that the caller reads at another server.
       long version = isConditional ? OperatorCalls.get().failedVersion(result) : 0;
       if (!predicts || (isConditional && creates == (version == 0))) {
         throw conditionFailed(version);

@@ -9,8 +9,6 @@ import io.ratiskv.protocol.v1.Operations;
 import io.ratiskv.protocol.v1.Transaction;
 import io.ratiskv.protocol.v1.TransactionResult;
 import io.ratiskv.statemachine.core.Reply;
-import java.util.List;
-import java.util.Set;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
@@ -24,24 +22,25 @@ class ContendedKeysTest {
   @Test
   void aKeyIsContendedForASecondAfterAClientHasFailedTwiceWithoutReadingIt() {
     send("writer", expecting(1), false);
-    assertThat(read("reader")).isEmpty();
+    assertThat(isReported(KEY)).isFalse();
 
     send("writer", expecting(2), false);
-    assertThat(read("reader")).containsExactly(1);
+    assertThat(isReported(KEY)).isTrue();
+    assertThat(isReported(ByteString.copyFromUtf8("other"))).isFalse();
 
     now += ContendedKeys.MEMORY_NANOS;
     send("writer", expecting(3), false);
-    assertThat(read("reader")).isEmpty();
+    assertThat(isReported(KEY)).isFalse();
   }
 
   @Test
   void aClientThatReadsTheKeyItselfDelaysNoOtherReader() {
     send("writer", expecting(1), false);
-    read("writer");
+    keys.read("writer", KEY, 3);
     send("writer", expecting(2), false);
     send("writer", expecting(3), false);
 
-    assertThat(read("reader")).isEmpty();
+    assertThat(isReported(KEY)).isFalse();
   }
 
   @Test
@@ -49,7 +48,7 @@ class ContendedKeysTest {
     send("writer", expecting(1), false);
     send("writer", expecting(1), false);
 
-    assertThat(read("reader")).isEmpty();
+    assertThat(isReported(KEY)).isFalse();
   }
 
   @Test
@@ -57,7 +56,7 @@ class ContendedKeysTest {
     send("first", expecting(1), false);
     send("second", expecting(2), false);
 
-    assertThat(read("reader")).isEmpty();
+    assertThat(isReported(KEY)).isFalse();
   }
 
   @Test
@@ -67,11 +66,20 @@ class ContendedKeysTest {
     send("writer", expecting(0), false);
     send("writer", expecting(3).addOtherwise(operation(Operation.Kind.GET)), false);
 
-    assertThat(read("reader")).isEmpty();
+    assertThat(isReported(KEY)).isFalse();
   }
 
-  private Set<Integer> read(String client) {
-    return keys.read(client, List.of(ByteString.copyFromUtf8("other"), KEY));
+  @Test
+  void aRoundRobinLoopIsFoundAlthoughTheWritingClientReadsToo() {
+    send("writer", expecting(1), false);
+    keys.read("writer", KEY, 2);
+    send("writer", expecting(3), false);
+
+    assertThat(isReported(KEY)).isTrue();
+  }
+
+  private boolean isReported(ByteString key) {
+    return keys.read("reader", key, 9);
   }
 
   private static Transaction.Builder expecting(long version) {

@@ -52,6 +52,7 @@ class RequestMetricsTest {
             read,
             false,
             Set.of(),
+            new ContendedKeys(() -> 0),
             () -> 0,
             Client.UNLISTED,
             1,
