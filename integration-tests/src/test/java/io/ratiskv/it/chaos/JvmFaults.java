@@ -1,5 +1,6 @@
 package io.ratiskv.it.chaos;
 
+import io.ratiskv.client.UnavailableException;
 import io.ratiskv.it.KvCluster;
 import io.ratiskv.it.chaos.ScriptedFault.Heal;
 import io.ratiskv.it.chaos.ScriptedFault.Strike;
@@ -141,11 +142,23 @@ final class JvmFaults {
           taken[0] = false;
           for (String id : ids) {
             long before = snapshotIndex(id);
-            taken[0] |= cluster.snapshot(id) > before;
+            taken[0] |= snapshot(id) > before;
           }
           return ids.toString();
         },
         () -> taken[0]);
+  }
+
+  /**
+   * Takes a snapshot and returns its index; 0 if the server declines, as it does while it installs
+   * a snapshot after an earlier fault.
+   */
+  private long snapshot(String id) {
+    try {
+      return cluster.snapshot(id);
+    } catch (UnavailableException e) {
+      return 0;
+    }
   }
 
   private long snapshotIndex(String id) {
@@ -221,7 +234,6 @@ final class JvmFaults {
    * continues, the log is purged up to the older of the last two snapshots.
    */
   private boolean hasPurged(String id, long had) {
-    cluster.snapshot(id);
-    return cluster.division(id).getRaftLog().getStartIndex() > had;
+    return snapshot(id) > 0 && cluster.division(id).getRaftLog().getStartIndex() > had;
   }
 }
