@@ -27,12 +27,14 @@ class LogCacheIT {
   @Test
   void aRestartedFollowerDoesNotKeepTheSegmentsThatItHasReplayed() throws Exception {
     fillSegments();
+    long lastIndex = cluster.info(cluster.leader()).getLastAppliedIndex();
     String follower = cluster.followers().get(0);
 
     cluster.restart(follower);
     cluster.awaitEqualDigests();
 
-    Eventually.eventually("the replayed segments are evicted", () -> assertEvicted(follower));
+    Eventually.eventually(
+        "the replayed segments are evicted", () -> assertEvicted(follower, lastIndex));
   }
 
   @Test
@@ -54,7 +56,7 @@ class LogCacheIT {
         () ->
             assertThat(cluster.ids())
                 .filteredOn(id -> cluster.info(id).isLeader())
-                .anySatisfy(this::assertEvicted));
+                .anySatisfy(id -> assertEvicted(id, lastIndex)));
     cluster.heal();
   }
 
@@ -67,12 +69,14 @@ class LogCacheIT {
     cluster.awaitEqualDigests();
   }
 
-  private void assertEvicted(String id) {
+  /** Ignores later segments: an extra election adds one, which a follower may still need. */
+  private void assertEvicted(String id, long lastIndex) {
     RaftLog log = cluster.division(id).getRaftLog();
     Object closed = RatisInternals.get(RatisInternals.get(log, "cache"), "closedSegments");
     // Ratis loses a signal that arrives during an eviction.
     ((AwaitToRun) RatisInternals.get(log, "cacheEviction")).signal();
     assertThat((List<?>) RatisInternals.get(closed, "segments"))
+        .filteredOn(segment -> (Long) RatisInternals.get(segment, "endIndex") < lastIndex)
         .hasSizeGreaterThan(10)
         .filteredOn(segment -> !((Map<?, ?>) RatisInternals.get(segment, "entryCache")).isEmpty())
         .hasSizeLessThan(2);
