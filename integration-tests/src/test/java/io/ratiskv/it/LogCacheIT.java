@@ -41,6 +41,8 @@ class LogCacheIT {
   void aRestartedLeaderThatCannotCommitYetDoesNotKeepTheSegmentsThatItHasSent() throws Exception {
     fillSegments();
     long lastIndex = cluster.info(cluster.leader()).getLastAppliedIndex();
+    // A follower cannot close while its log is stalled.
+    cluster.ids().forEach(cluster::kill);
     cluster.ids().forEach(id -> cluster.links().slowLog(id, Duration.ofMinutes(2)));
 
     cluster.restartAll();
