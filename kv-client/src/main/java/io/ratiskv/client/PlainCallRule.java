@@ -19,7 +19,7 @@ final class PlainCallRule {
   private static final ClientLog LOG = ClientLog.of(Tx.class);
 
   /** A plain read that is outdated this often will probably be outdated in every attempt. */
-  static final int MAX_OUTDATED_ATTEMPTS = 10;
+  static final int MAX_OUTDATED_ATTEMPTS = 100;
 
   private static final int MAX_WARNINGS_PER_CLASS = 1_000;
   private static final List<String> LIBRARIES =

@@ -53,7 +53,7 @@ import org.jspecify.annotations.Nullable;
  *       plain gets, and the last 10,000 of plain scans.
  *   <li>A read of the transaction does not excuse a plain read that saw another version of the key.
  *       That logs the warning in either mode. In strict mode it is also a conflict, so the function
- *       runs again; the tenth such attempt throws. Versions are not compared if a plain call has
+ *       runs again; the 100th such attempt throws. Versions are not compared if a plain call has
  *       written the key since, if a scan returned no value for it, or if the plain read found a
  *       newer value than the transaction, which then conflicts.
  *   <li>An increment or append of the transaction overwrites nothing.
