@@ -24,6 +24,7 @@ import org.HdrHistogram.Recorder;
  * put CALLERS KEYS BYTES [RATE]   starts overwriting random keys
  * get CALLERS KEYS BYTES          starts reading random keys
  * insert CALLERS KEYS BYTES       starts writing new keys among the others, or after all if KEYS is 0
+ * mixed CALLERS KEYS BYTES [RATE] starts gets, puts and appends of random keys, as 2 : 2 : 1
  * report                          only answers
  * stop                            waits for the calls in flight
  * </pre>
@@ -39,6 +40,11 @@ abstract class Driver {
   private volatile boolean isStopping;
 
   abstract CompletableFuture<?> put(byte[] key, byte[] value);
+
+  /** Appends 100 bytes. A store without appends writes a whole value instead. */
+  CompletableFuture<?> append(byte[] key, int valueBytes) {
+    return put(key, value(valueBytes));
+  }
 
   /** Completes with the length of the value, or -1 if the key is missing. */
   abstract CompletableFuture<Integer> get(byte[] key);
@@ -69,7 +75,7 @@ abstract class Driver {
     for (String line = in.readLine(); line != null; line = in.readLine()) {
       String[] words = line.split(" ");
       switch (words[0]) {
-        case "put", "get", "insert" -> start(words);
+        case "put", "get", "insert", "mixed" -> start(words);
         case "report" -> {}
         case "stop" -> stop();
         default -> other(words);
@@ -91,6 +97,7 @@ abstract class Driver {
         switch (words[0]) {
           case "put" -> () -> put(existing.get(), value(valueBytes));
           case "insert" -> () -> put(newKey(keys == 0 ? LAST : existing.get()), value(valueBytes));
+          case "mixed" -> () -> anyCall(existing.get(), valueBytes);
           default ->
               () ->
                   get(existing.get())
@@ -104,6 +111,14 @@ abstract class Driver {
       callers.register();
       repeat(call);
     }
+  }
+
+  private CompletableFuture<?> anyCall(byte[] key, int valueBytes) {
+    return switch (ThreadLocalRandom.current().nextInt(5)) {
+      case 0 -> append(key, valueBytes);
+      case 1, 2 -> put(key, value(valueBytes));
+      default -> get(key).thenAccept(length -> expect(length >= valueBytes, "length " + length));
+    };
   }
 
   private byte[] newKey(byte[] prefix) {

@@ -1,5 +1,6 @@
 import io.ratiskv.client.Expiry;
 import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.recipes.KvLock;
@@ -21,6 +22,7 @@ import java.util.function.LongConsumer;
  * churn KEYS           starts writing keys that expire or are deleted, and scanning the others
  * hold                 acquires a lock with a TTL of 10 s
  * release              releases it; counts an error if its lease was lost
+ * snapshot ENDPOINT    asks that server for a snapshot, and does not wait for it
  * </pre>
  */
 public class OursDriver extends Driver {
@@ -29,6 +31,7 @@ public class OursDriver extends Driver {
   private static final int SCANNED_KEYS = 20_000;
 
   private final KvClient kv;
+  private final KvAdmin admin = KvAdmin.withTimeout(Duration.ofMinutes(5));
   private KvLock.Held held;
 
   private OursDriver(List<String> endpoints) {
@@ -45,6 +48,11 @@ public class OursDriver extends Driver {
   }
 
   @Override
+  CompletableFuture<?> append(byte[] key, int valueBytes) {
+    return kv.async().append(key, value(100));
+  }
+
+  @Override
   CompletableFuture<Integer> get(byte[] key) {
     return kv.async().get(key).thenApply(result -> result.found() ? result.value().length : -1);
   }
@@ -56,6 +64,7 @@ public class OursDriver extends Driver {
       case "jobs" -> addJobs(number(words, 1));
       case "work" -> work(number(words, 1));
       case "churn" -> churn(number(words, 1));
+      case "snapshot" -> new Thread(() -> admin.snapshot(words[1])).start();
       case "hold" -> held = new KvLock(kv, "held", TTL).acquire();
       case "release" -> {
         record(System.nanoTime(), held.isHeld() ? null : new IllegalStateException("lease lost"));

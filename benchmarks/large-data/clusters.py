@@ -5,6 +5,7 @@ import os
 import shutil
 import signal
 import subprocess
+import sys
 import time
 import urllib.request
 from pathlib import Path
@@ -12,7 +13,7 @@ from pathlib import Path
 import etcd_backup
 
 HERE = Path(__file__).resolve().parent
-SERVERS = range(3)
+SERVERS = range(int(os.environ.get("SERVERS", 3)))
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
@@ -53,6 +54,7 @@ class Cluster:
         self.cgroups = [Cgroup(f"{name}-{i}", cap_bytes) for i in SERVERS]
         self.servers = {}
         self.driver = None
+        self.wrapper = []
         self.endpoints = ",".join(self.address(i, 0) for i in SERVERS)
 
     def address(self, server, offset):
@@ -69,7 +71,13 @@ class Cluster:
         for i in servers or SERVERS:
             with open(self.log(i), "a") as log:
                 self.servers[i] = subprocess.Popen(
-                    self.command(i), stdout=log, stderr=log, env=self.environment(), preexec_fn=self.cgroups[i].enter)
+                    [*self.wrapper, *self.command(i)], stdout=log, stderr=log, env=self.environment(), preexec_fn=self.cgroups[i].enter)
+
+    def delay_fsyncs(self, millis):
+        """Adds a delay to each fsync of the servers that start from now on."""
+        self.wrapper = [self.dir / "slowsync", self.dir / "delay"]
+        subprocess.run(["cc", "-O2", "-pthread", "-o", self.wrapper[0], HERE.parent / "network/slowsync.c"], check=True)
+        self.wrapper[1].write_bytes(int(1000 * millis).to_bytes(4, sys.byteorder))
 
     def environment(self):
         return None

@@ -12,10 +12,12 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 import plot  # noqa: E402
+from background import VALUE_BYTES, Events  # noqa: E402
 from clusters import HERE, SERVERS, Etcd, Ours  # noqa: E402
 
 GB = 10**9
 KEY_BYTES = 16
+STORES = ["memory", "rocksdb", "etcd"]
 
 
 def say(*cells):
@@ -240,18 +242,59 @@ def soak():
         say("memory kills", kv.kills())
 
 
+def background():
+    for gigabytes in args.gigabytes:
+        keys = int(gigabytes * GB / (KEY_BYTES + VALUE_BYTES))
+        with ExitStack() as stack:
+            runs = [Events(stack.enter_context(cluster), keys, args.rate) for cluster in uncapped_clusters(gigabytes)]
+            for run in runs:
+                if args.fsync_delay:
+                    run.cluster.delay_fsyncs(args.fsync_delay)
+                run.cluster.start_with(keys, VALUE_BYTES)
+                run.cluster.ask(run.load)
+            time.sleep(args.warm)
+            for run in runs:
+                run.cluster.ask("stop")
+            terms = {run.cluster: run.cluster.metric(0, "ratiskv_term") for run in runs if isinstance(run.cluster, Ours)}
+            for kv in terms:
+                kv.ask("hold")
+            for _ in range(args.rounds):
+                for run in runs:
+                    run.run_round()
+            say(f"{gigabytes} GB", "store", "times", "seconds", "median ms", "p99 ms", "slowest ms", "errors")
+            for row in sorted(row for run in runs for row in run.rows()):
+                say(*row)
+            for kv, term in terms.items():
+                say(kv.name, f"{kv.metric(0, 'ratiskv_term') - term:.0f} elections", f"{kv.ask('release')['errors']} lost leases")
+
+
+def uncapped_clusters(gigabytes):
+    ports, no_cap = iter(range(25000, 26000, 100)), 2**50
+    for store in args.stores:
+        if store == "etcd":
+            yield Etcd(args.work, next(ports), no_cap, args.jetcd)
+            continue
+        heap = f"{1024 * (1 + (3 * gigabytes if store == 'memory' else 0)):.0f}m"
+        for name, archive in (store, args.archive), (store + "-baseline", args.baseline):
+            if archive:
+                yield Ours(name, args.work, next(ports), no_cap, archive, heap, ["--engine", store])
+
+
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
-parser.add_argument("scenario", choices=["sizes", "hot", "queue", "heal", "large", "soak"])
+parser.add_argument("scenario", choices=["sizes", "hot", "queue", "heal", "large", "soak", "background"])
 parser.add_argument("archive", type=Path, help="an unpacked archive of Ratis KV")
 parser.add_argument("--work", type=Path, default=HERE / "target", help="directory for data and logs, on a real disk")
 parser.add_argument("--scale", type=float, default=1, help="factor for the data, the heap, the cache and the memory cap")
 parser.add_argument("--warm", type=float, default=90, help="seconds of warm-up")
 parser.add_argument("--rounds", type=int, default=3, help="measurements of each load, in turns")
 parser.add_argument("--seconds", type=float, default=10, help="length of a measurement")
-parser.add_argument("--gigabytes", type=float, nargs="+", default=[0.25, 2, 6], help="sizes: the data sizes")
-parser.add_argument("--jetcd", type=Path, default=HERE.parent / "stores/peers/etcd/target/lib", help="sizes: jetcd's jars")
-parser.add_argument("--baseline", type=Path, help="hot, heal: another archive to compare with")
+parser.add_argument("--gigabytes", type=float, nargs="+", default=[0.25, 2, 6], help="sizes, background: the data sizes")
+parser.add_argument("--jetcd", type=Path, default=HERE.parent / "stores/peers/etcd/target/lib", help="sizes, background: jetcd's jars")
+parser.add_argument("--baseline", type=Path, help="hot, heal, background: another archive to compare with")
 parser.add_argument("--rejoin-minutes", type=float, default=60, help="heal, large: when to give up a rejoin")
+parser.add_argument("--stores", nargs="+", choices=STORES, default=STORES, help="background: the engines, and etcd")
+parser.add_argument("--rate", type=int, default=1000, help="background: calls per second")
+parser.add_argument("--fsync-delay", type=float, default=0, help="background: milliseconds added to each fsync")
 parser.add_argument("--jobs", type=int, default=1_000_000, help="queue: the number of jobs")
 parser.add_argument("--workers", type=int, default=64, help="queue: the number of workers")
 parser.add_argument("--minutes", type=int, default=20, help="large, soak: how long to write")
