@@ -61,6 +61,11 @@ public final class FileDescriptors {
     return files;
   }
 
+  /** Returns how many purged log segments a server may keep open: an eighth of the other files. */
+  public int purgedSegments() {
+    return (int) Math.min(MAX_OTHER_FILES, limit / 4) / 8;
+  }
+
   /**
    * Creates the quota of one port.
    *

@@ -370,7 +370,12 @@ public final class KvStateMachine extends BaseStateMachine {
    */
   @Override
   public long takeSnapshot() {
-    return scheduler.afterEntries(snapshots.retention());
+    long purgeable = scheduler.afterEntries(snapshots.retention());
+    if (purgeable != RaftLog.INVALID_LOG_INDEX) {
+      // Unlike the purge with which Ratis follows this call, this one does not delay writes.
+      log.purge(purgeable);
+    }
+    return purgeable;
   }
 
   /**

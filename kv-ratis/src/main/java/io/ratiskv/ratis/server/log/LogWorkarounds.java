@@ -2,10 +2,10 @@ package io.ratiskv.ratis.server.log;
 
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.LogListener;
+import java.io.File;
 import java.util.SortedMap;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +19,7 @@ public final class LogWorkarounds implements LogListener {
   private final ApplyBacklog backlog = new ApplyBacklog();
 
   /** Null before {@link #attach}. */
-  private volatile @Nullable RaftLog log;
+  private volatile @Nullable PurgedSegments segments;
 
   /**
    * Installs both, and {@link CacheEviction}, in a server. Idempotent.
@@ -32,7 +32,14 @@ public final class LogWorkarounds implements LogListener {
     CacheEviction.attach(server.getRaftLog());
     if (server.getStateMachine() instanceof KvStateMachine machine) {
       backlog(machine).attach(server);
-      ((LogWorkarounds) machine.logListener()).log = server.getRaftLog();
+      ((LogWorkarounds) machine.logListener()).attachPurges(server);
+    }
+  }
+
+  private synchronized void attachPurges(RaftServer.Division server) {
+    if (segments == null) {
+      File directory = server.getRaftStorage().getStorageDir().getCurrentDir();
+      segments = new PurgedSegments(directory, server.getRaftLog()::purge);
     }
   }
 
@@ -63,10 +70,9 @@ public final class LogWorkarounds implements LogListener {
 
   @Override
   public void purge(long index) {
-    RaftLog attached = log;
+    PurgedSegments attached = segments;
     if (attached != null) {
-      // Ratis logs a failure.
-      var unused = attached.purge(index);
+      attached.purge(index);
     }
   }
 
