@@ -104,13 +104,15 @@ final class Backups {
       throws IOException, InterruptedException, TimeoutException {
     BackupPart.Builder part = BackupPart.newBuilder().setTotalBytes(content.length().orElse(0));
     long sent = 0;
-    for (byte[] bytes = content.bytes().readNBytes(PART_BYTES);
-        bytes.length > 0;
-        bytes = content.bytes().readNBytes(PART_BYTES)) {
+    // gRPC copies a part before onNext returns, so one buffer spares the garbage collector.
+    byte[] buffer = new byte[PART_BYTES];
+    for (int length = content.bytes().readNBytes(buffer, 0, PART_BYTES);
+        length > 0;
+        length = content.bytes().readNBytes(buffer, 0, PART_BYTES)) {
       awaitReady(out, changes);
-      out.onNext(part.setContent(UnsafeByteOperations.unsafeWrap(bytes)).build());
+      out.onNext(part.setContent(UnsafeByteOperations.unsafeWrap(buffer, 0, length)).build());
       part.clear();
-      sent += bytes.length;
+      sent += length;
     }
     if (content.length().isEmpty()) {
       out.onNext(part.setTotalBytes(sent).build());

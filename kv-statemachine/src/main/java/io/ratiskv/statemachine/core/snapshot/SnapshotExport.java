@@ -5,7 +5,6 @@ import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.SnapshotView;
 import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.core.map.KeyWalk;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -22,7 +21,7 @@ public final class SnapshotExport extends InputStream {
   private static final int BYTES_PER_PAUSE = 16 << 20;
 
   private final SnapshotSummary summary;
-  private final ByteArrayOutputStream written = new ByteArrayOutputStream();
+  private final SectionBuffer written = new SectionBuffer();
   private final SnapshotWriter writer = new SnapshotWriter(written);
   private final Iterator<Session> sessions;
   private final KeyWalk walk;
@@ -83,7 +82,7 @@ public final class SnapshotExport extends InputStream {
       bytesSincePause = 0;
       walk.pause();
     }
-    unread = ByteBuffer.wrap(written.toByteArray());
+    unread = ByteBuffer.wrap(written.array(), 0, written.size());
     written.reset();
     return unread.hasRemaining();
   }

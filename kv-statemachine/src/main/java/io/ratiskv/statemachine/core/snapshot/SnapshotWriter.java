@@ -25,8 +25,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 /** Writes a {@link SnapshotView} in the {@link SnapshotFormat}. */
 public final class SnapshotWriter {
   private final OutputStream out;
-  private final ByteArrayOutputStream content =
-      new ByteArrayOutputStream(2 * SnapshotFormat.SECTION_BYTES);
+  private final SectionBuffer content = new SectionBuffer();
   private final CodedOutputStream items = CodedOutputStream.newInstance(content);
 
   /** The expiries of the keys in the current section of entries. */
@@ -195,20 +194,24 @@ public final class SnapshotWriter {
     items.flush();
     sectionStart = items.getTotalBytesWritten();
     if (content.size() > 0) {
-      section(type, content.toByteArray());
+      section(type, content.array(), content.size());
       content.reset();
     }
   }
 
   void section(byte type, byte[] bytes) throws IOException {
+    section(type, bytes, bytes.length);
+  }
+
+  private void section(byte type, byte[] bytes, int count) throws IOException {
     int length = SnapshotFormat.FRAME_BYTES + SnapshotFormat.CHECKSUM_BYTES;
-    ByteBuffer frame = ByteBuffer.allocate(length).put(type).putInt(bytes.length);
+    ByteBuffer frame = ByteBuffer.allocate(length).put(type).putInt(count);
     CRC32C checksum = new CRC32C();
     checksum.update(frame.array(), 0, SnapshotFormat.FRAME_BYTES);
-    checksum.update(bytes);
+    checksum.update(bytes, 0, count);
     frame.putInt((int) checksum.getValue());
     out.write(frame.array(), 0, SnapshotFormat.FRAME_BYTES);
-    out.write(bytes);
+    out.write(bytes, 0, count);
     out.write(frame.array(), SnapshotFormat.FRAME_BYTES, SnapshotFormat.CHECKSUM_BYTES);
     sections++;
   }
