@@ -85,6 +85,16 @@ public final class DurableFiles {
   }
 
   /**
+   * Writes a large file like {@link #write}, on a disk that a running server may use. The file
+   * reaches the disk in small steps, so that it does not delay the log; see {@link Writeback}.
+   */
+  public static void writeInSteps(Path file, Content content) throws IOException {
+    Writeback writeback = new Writeback(file);
+    write(file, out -> content.writeTo(writeback.pacing(out)));
+    writeback.checkStream(true);
+  }
+
+  /**
    * Writes the same content to one or more files, and produces it only once. Also fsyncs their
    * directory entries. A crash during the call may leave partial files.
    */

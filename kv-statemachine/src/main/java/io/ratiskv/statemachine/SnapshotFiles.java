@@ -278,7 +278,7 @@ final class SnapshotFiles implements SnapshotStorage {
     Path file = snapshotDirectory().resolve(name);
     Path partial = temporary().resolve(name + ".partial");
     try {
-      DurableFiles.write(partial, out -> SnapshotWriter.write(view, out));
+      DurableFiles.writeInSteps(partial, out -> SnapshotWriter.write(view, out));
       Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
     } finally {
       Files.deleteIfExists(partial);

@@ -46,7 +46,7 @@ public final class BackupFile {
     partial.toFile().deleteOnExit();
     try {
       try (LongSteps.Step step = steps.begin("receiving the backup", 0)) {
-        DurableFiles.write(partial, out -> content.writeTo(step.counting(out)));
+        DurableFiles.writeInSteps(partial, out -> content.writeTo(step.counting(out)));
       }
       SnapshotSummary summary = steps.verify(partial);
       publish(partial, target);

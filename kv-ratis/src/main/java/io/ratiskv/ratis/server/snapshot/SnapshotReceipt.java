@@ -5,6 +5,7 @@ import io.ratiskv.ratis.server.settings.Timeouts;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.SnapshotFile;
+import io.ratiskv.statemachine.Writeback;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;

@@ -17,6 +17,7 @@ import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.statemachine.StorageConfig;
+import io.ratiskv.statemachine.Writeback;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.ByteArrayOutputStream;

@@ -1,0 +1,48 @@
+package io.ratiskv.ratis.server.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.SnapshotFile;
+import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.Writeback;
+import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.apache.ratis.proto.RaftProtos.FileChunkProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto.SnapshotChunkProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SnapshotReceiptTest {
+  @Test
+  void aReceiptRejectsTheLastChunkOfAFileThatCouldNotBeSynced(@TempDir Path directory)
+      throws IOException {
+    Path partial = directory.resolve(SnapshotFile.name(1, 5));
+    try (OutputStream out = Files.newOutputStream(partial)) {
+      SnapshotWriter.write(KvState.empty(0, FeatureLevel.NEWEST).view(1, 5), out);
+    }
+    KvStateMachine machine =
+        new KvStateMachine(
+            SnapshotPolicy.DEFAULT,
+            (reason, message, cause) -> {
+              throw new AssertionError(message, cause);
+            });
+    SnapshotChunkProto.Builder chunk = SnapshotChunkProto.newBuilder();
+    ByteString step = ByteString.copyFrom(new byte[(int) Writeback.STEP_BYTES]);
+    try (SnapshotReceipt receipt = new SnapshotReceipt()) {
+      receipt.received(chunk.build(), partial.getParent(), machine);
+      Files.delete(partial);
+      chunk.setRequestIndex(1).addFileChunks(FileChunkProto.newBuilder().setData(step));
+      receipt.received(chunk.build(), partial.getParent(), machine);
+
+      assertThatThrownBy(() -> receipt.checkStored(chunk.setDone(true).build()))
+          .hasMessageContaining("cannot sync the snapshot " + partial);
+    }
+  }
+}
