@@ -36,7 +36,7 @@ final class RocksLoader implements Database.Loader {
   private final RocksDB db;
   private final NativeGuard guard;
   private final String file;
-  private final EnvOptions environment;
+  private final EnvOptions environment = new EnvOptions();
   private final SstFileWriter writer;
 
   /** The bytes added to the open file; 0 if none is open. */
@@ -47,7 +47,8 @@ final class RocksLoader implements Database.Loader {
     this.db = db;
     this.guard = guard;
     this.file = file.toString();
-    this.environment = settings.newFileOptions();
+    // A writer does not take this from the options, and would sync each file at once.
+    environment.setBytesPerSync(settings.options.bytesPerSync());
     this.writer = new SstFileWriter(environment, settings.options);
     guard.register(
         this,

@@ -15,7 +15,6 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
-import org.rocksdb.EnvOptions;
 import org.rocksdb.HistogramType;
 import org.rocksdb.IndexType;
 import org.rocksdb.LRUCache;
@@ -26,9 +25,6 @@ import org.rocksdb.TablePropertiesCollectorFactory;
 
 /** The options of a database, with the native objects that they refer to. */
 final class RocksSettings implements AutoCloseable {
-  /** A table file reaches the disk in steps of this size, so that it does not delay the log. */
-  private static final int WRITEBACK_BYTES = 1 << 20;
-
   private static final int BLOOM_BITS_PER_KEY = 10;
 
   /** The share of the cache in which data blocks cannot evict indexes and filters. */
@@ -82,9 +78,8 @@ final class RocksSettings implements AutoCloseable {
         .setMaxCompactionBytes(DiskSpace.COMPACTION_BYTES)
         // Bounds the file descriptors, and the time to open a large database.
         .setMaxOpenFiles(FileDescriptors.PROCESS.databaseFiles())
-        .setBytesPerSync(WRITEBACK_BYTES)
-        // Otherwise RocksDB only starts each step, and they pile up in front of a slow disk.
-        .setStrictBytesPerSync(true)
+        // Spreads the writeback of a large file, which would otherwise delay the log's fsync.
+        .setBytesPerSync(1 << 20)
         // A compaction verifies checksums, so this finds damage in data that is never read.
         .setPeriodicCompactionSeconds(Duration.ofDays(30).toSeconds())
         .setMaxLogFileSize(8 << 20)
@@ -120,14 +115,6 @@ final class RocksSettings implements AutoCloseable {
         ColumnFamilyOptions family =
             ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties)) {
       return new Options(database, requireNonNull(family));
-    }
-  }
-
-  /** Returns the options for table files that are written outside the database. Close them. */
-  EnvOptions newFileOptions() {
-    // Only this constructor passes on the strict writeback.
-    try (DBOptions database = new DBOptions(options)) {
-      return new EnvOptions(database);
     }
   }
 

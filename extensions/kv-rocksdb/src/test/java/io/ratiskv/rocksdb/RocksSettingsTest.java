@@ -11,7 +11,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.rocksdb.EnvOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -60,13 +59,6 @@ class RocksSettingsTest {
     long cached = db.getLongProperty("rocksdb.block-cache-usage");
     long outside = db.getLongProperty("rocksdb.estimate-table-readers-mem");
     assertThat(cached + outside).isLessThan(CACHE_BYTES);
-  }
-
-  @Test
-  void importedTableFilesReachTheDiskInStepsLikeAllOthers() {
-    try (EnvOptions imported = settings.newFileOptions()) {
-      assertThat(imported.bytesPerSync()).isPositive().isEqualTo(settings.options.bytesPerSync());
-    }
   }
 
   @Test
