@@ -13,6 +13,8 @@ from clusters import SERVERS, Cluster, Ours
 
 VALUE_BYTES = 1024
 REST_SECONDS = 2
+DRAIN_SECONDS = 0.01
+TIMEOUT_SECONDS = 600
 
 
 class Events:
@@ -24,10 +26,11 @@ class Events:
         self.reports: dict[str, list[dict[str, float]]] = {}
 
     def during(self, event: str, work: Callable[[], object]) -> None:
-        """Records the calls that have completed between the previous report and the end of the work."""
+        """Records the calls that have completed since the previous report, including those that the work delayed."""
         begin = time.time()
         work()
         seconds = time.time() - begin
+        time.sleep(DRAIN_SECONDS)
         self.reports.setdefault(event, []).append({**self.cluster.ask("report"), "seconds": seconds})
 
     def run_round(self) -> None:
@@ -95,8 +98,8 @@ class Events:
     def rows(self) -> list[list[str]]:
         """Returns the medians of the rounds for each event, each with its range."""
         return [[event, self.cluster.name, str(len(reports)),
-                 *(spread([each[figure] for each in reports]) for figure in ("seconds", "p50", "p99", "max")),
-                 str(sum(each["errors"] for each in reports))] for event, reports in self.reports.items()]
+                 *(spread([each[figure] for each in reports]) for figure in ("seconds", "p50", "p99", "max"))]
+                for event, reports in self.reports.items()]
 
 
 def spread(values: list[float]) -> str:
@@ -104,7 +107,10 @@ def spread(values: list[float]) -> str:
 
 
 def wait_until(kv: Ours, is_done: Callable[[], bool]) -> None:
+    deadline = time.time() + TIMEOUT_SECONDS
     while not is_done():
+        if time.time() > deadline:
+            raise SystemExit(f"an event took over {TIMEOUT_SECONDS} s: see the logs in {kv.dir}")
         for i in SERVERS:
             kv.check_running(i)
         time.sleep(0.02)

@@ -55,6 +55,7 @@ class Cluster:
         self.servers = {}
         self.driver = None
         self.wrapper = []
+        self.errors = 0
         self.endpoints = ",".join(self.address(i, 0) for i in SERVERS)
 
     def address(self, server, offset):
@@ -128,7 +129,9 @@ class Cluster:
                 self.driver = subprocess.Popen(
                     [*java, self.driver_class, self.endpoints], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
         print(command, file=self.driver.stdin, flush=True)
-        return json.loads(next(line for line in self.driver.stdout if line.startswith("{")))
+        report = json.loads(next(line for line in self.driver.stdout if line.startswith("{")))
+        self.errors += report["errors"]
+        return report
 
     def measure(self, load, warm, seconds):
         self.ask(load)

@@ -261,9 +261,10 @@ def background():
             for _ in range(args.rounds):
                 for run in runs:
                     run.run_round()
-            say(f"{gigabytes} GB", "store", "times", "seconds", "median ms", "p99 ms", "slowest ms", "errors")
+            say(f"{gigabytes} GB", "store", "times", "seconds", "median ms", "p99 ms", "slowest ms")
             for row in sorted(row for run in runs for row in run.rows()):
                 say(*row)
+            say("errors", *(f"{run.cluster.name}: {run.cluster.errors}" for run in runs))
             for kv, term in terms.items():
                 say(kv.name, f"{kv.metric(0, 'ratiskv_term') - term:.0f} elections", f"{kv.ask('release')['errors']} lost leases")
 
