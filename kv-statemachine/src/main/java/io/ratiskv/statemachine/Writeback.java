@@ -4,12 +4,12 @@ import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -30,8 +30,11 @@ public final class Writeback {
   /** The first sync is small, so that it measures the disk's latency and not its bandwidth. */
   static final long FIRST_STEP_BYTES = 256 << 10;
 
-  /** Beyond this many bytes that wait for the next sync, the disk paces every writer. */
+  /** Beyond this many bytes that wait for the next sync, the disk paces the writer. */
   static final long PACED_BYTES = 16 << 20;
+
+  /** A stream may add {@link #PACED_BYTES} for each such part of the disk's latency. */
+  static final long PACED_NANOS = 20_000_000;
 
   private final Path file;
   private final Executor syncing;
@@ -77,7 +80,7 @@ public final class Writeback {
   }
 
   private boolean isTooFarAhead(long bytes) {
-    return bytes >= PACED_BYTES
+    return bytes >= PACED_BYTES * Math.max(1, latencyNanos / PACED_NANOS)
         || (bytes >= STEP_BYTES && nanoTime.getAsLong() - latestStartNanos >= latencyNanos);
   }
 
@@ -111,7 +114,7 @@ public final class Writeback {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       channel.force(false);
     } catch (IOException e) {
-      throw new UncheckedIOException(e);
+      throw new CompletionException(e);
     }
     long nanos = nanoTime.getAsLong() - startNanos;
     if (latencyNanos == 0 || nanos < latencyNanos) {

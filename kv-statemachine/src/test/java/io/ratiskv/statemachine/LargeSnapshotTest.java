@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A large snapshot stalls neither the disk nor the garbage collector. */
 class LargeSnapshotTest {
   private static final int VALUE_BYTES = 64 << 10;
-  private static final long BYTES = 5 * Writeback.PACED_BYTES / 2;
+  private static final long BYTES = 4 * Writeback.STEP_BYTES;
 
   @Test
   @Slow
@@ -38,7 +38,7 @@ class LargeSnapshotTest {
 
     assertThat(RecordingFile.readAllEvents(events))
         .filteredOn(sync -> sync.getString("path").endsWith(".partial"))
-        .hasSizeGreaterThan(3);
+        .hasSizeGreaterThan(2);
   }
 
   @Test

@@ -105,6 +105,15 @@ class WritebackTest {
   }
 
   @Test
+  void aVeryLongLatencyAllowsLargerSteps() throws Exception {
+    OutputStream out = duringSyncOnDiskWithLatency(2 * Writeback.PACED_NANOS);
+
+    out.write(new byte[2 * (int) Writeback.PACED_BYTES - 1]);
+
+    assertNextByteWaitsForTheSync(out);
+  }
+
+  @Test
   void aSlowSyncIsNotMistakenForTheLatencyOfTheDisk() throws Exception {
     OutputStream out = duringSyncOnDiskWithLatency(10);
     nanos.addAndGet(1000);

@@ -25,7 +25,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Ratis 3.3.0 deletes segments on the thread that writes the log, so every write would wait
  * until the file system has freed them all. This class keeps them open meanwhile. Ratis then only
- * removes their names, and closing them does the rest.
+ * removes their names, and closing them does the rest. Segments beyond {@link
+ * FileDescriptors#purgedSegments} are left to Ratis.
  */
 final class PurgedSegments {
   /** Smaller segments are left to Ratis. */
