@@ -1,6 +1,9 @@
 package io.ratiskv.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
+
+import io.ratiskv.protocol.KeyText;
 
 /**
  * Stored bytes do not represent an object of the type that a {@link Codec} expects.
@@ -16,11 +19,20 @@ public final class DecodingException extends RuntimeException {
   private final RuntimeException failure;
 
   DecodingException(String key, String typeName, int bytes, RuntimeException failure) {
+    this(key, KeyText.quote(key), typeName, bytes, failure);
+  }
+
+  DecodingException(byte[] key, String typeName, int bytes, RuntimeException failure) {
+    this(new String(key, UTF_8), KeyText.quote(key), typeName, bytes, failure);
+  }
+
+  private DecodingException(
+      String key, String quotedKey, String typeName, int bytes, RuntimeException failure) {
     super(
-        ("Cannot decode the %d bytes at key \"%s\" as %s (%s). Another codec or another version of"
+        ("Cannot decode the %d bytes at key %s as %s (%s). Another codec or another version of"
                 + " the class may have written them; use a codec that reads that format."
                 + " DecodingException.failure() has the details, which may quote the value.")
-            .formatted(bytes, key, typeName, parserException(failure)));
+            .formatted(bytes, quotedKey, typeName, parserException(failure)));
     this.key = key;
     this.typeName = typeName;
     this.failure = failure;

@@ -1,5 +1,6 @@
 package io.ratiskv.client;
 
+import io.ratiskv.protocol.KeyText;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -104,6 +105,6 @@ public final class Entry {
 
   @Override
   public String toString() {
-    return keyAsString() + ", version " + version();
+    return KeyText.of(key()) + ", version " + version();
   }
 }

@@ -1,6 +1,7 @@
 package io.ratiskv.client;
 
 import io.ratiskv.internal.ClientLog;
+import io.ratiskv.protocol.KeyText;
 import io.ratiskv.protocol.Limits;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -43,8 +44,8 @@ final class MapBounds {
     Codec<?> codec = store.keyCodec();
     if (!(codec instanceof OrderedCodec) && !storesAsIs(codec, text)) {
       throw new IllegalArgumentException(
-          "startingWith needs keys of Codec.strings() or Codec.ordered, but the map \"%s\" has others"
-              .formatted(store.range().from().toStringUtf8()));
+          "startingWith needs keys of Codec.strings() or Codec.ordered, but the map %s has others"
+              .formatted(KeyText.quote(store.range().from())));
     }
     List<Object> components = new ArrayList<>(leading);
     components.add(text);
@@ -96,9 +97,9 @@ final class MapBounds {
 
   private static IllegalArgumentException noComponents(MapStore<?, ?> store) {
     return new IllegalArgumentException(
-        ("the keys of the map \"%s\" have no components; create it with Codec.ordered, or use"
+        ("the keys of the map %s have no components; create it with Codec.ordered, or use"
                 + " select().from(key).until(key)")
-            .formatted(store.range().from().toStringUtf8()));
+            .formatted(KeyText.quote(store.range().from())));
   }
 
   /** Warns, once for each prefix, if the keys are numbers that sort as text. */
@@ -108,10 +109,10 @@ final class MapBounds {
         && codec.isNumberAsText()
         && isFirstWarning(prefix)) {
       LOG.warn(
-          "A scan of the map \"{}\" depends on the order of its keys, but they sort as text, where"
+          "A scan of the map {} depends on the order of its keys, but they sort as text, where"
               + " 10 precedes 9. For numeric order, copy the entries to a map with another prefix"
               + " and the key codec Codec.ordered({}.class)",
-          prefix.toStringUtf8(),
+          KeyText.quote(prefix),
           codec.typeName().replace("java.lang.", ""));
     }
   }

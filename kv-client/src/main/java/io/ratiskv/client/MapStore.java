@@ -251,13 +251,13 @@ final class MapStore<K, V> {
 
   K decodeKey(byte[] name) {
     byte[] suffix = Arrays.copyOfRange(name, prefix.length, name.length);
-    return keys.decode(suffix, new String(name, UTF_8));
+    return decode(keys, suffix, name);
   }
 
   /** Returns the failure for a stored key that decodes to the same key as another one. */
   DecodingException duplicate(byte[] name) {
     return new DecodingException(
-        new String(name, UTF_8),
+        name,
         "a distinct key of " + keys.typeName(),
         name.length - prefix.length,
         new IllegalArgumentException("another stored key decodes to the same key"));
@@ -268,10 +268,22 @@ final class MapStore<K, V> {
   }
 
   V decodeValue(Entry entry) {
-    return values.decode(entry.value(), entry.keyAsString());
+    return decode(values, entry.value(), entry.key());
   }
 
   @Nullable V decodeValue(byte[] name, GetResult result) {
-    return result.found() ? values.decode(result.value(), new String(name, UTF_8)) : null;
+    return result.found() ? decode(values, result.value(), name) : null;
+  }
+
+  private static <T> T decode(Codec<T> codec, byte[] bytes, byte[] name) {
+    String text = new String(name, UTF_8);
+    try {
+      return codec.decode(bytes, text);
+    } catch (DecodingException e) {
+      // A codec gets the key as a string, in which different binary keys look equal.
+      throw e.key().equals(text)
+          ? new DecodingException(name, e.typeName(), bytes.length, e.failure())
+          : e;
+    }
   }
 }

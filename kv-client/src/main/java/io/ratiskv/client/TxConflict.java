@@ -1,5 +1,6 @@
 package io.ratiskv.client;
 
+import io.ratiskv.protocol.KeyText;
 import io.ratiskv.protocol.v1.Condition;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
@@ -31,15 +32,11 @@ final class TxConflict extends RuntimeException {
   }
 
   static String describe(ByteString key) {
-    return "key \"" + key.toStringUtf8() + "\"";
+    return "key " + KeyText.quote(key);
   }
 
   static String describe(KeyRange range) {
-    return "the range from \""
-        + range.from().toStringUtf8()
-        + "\" to \""
-        + range.end().toStringUtf8()
-        + "\"";
+    return "the range from " + KeyText.quote(range.from()) + " to " + KeyText.quote(range.end());
   }
 
   String subject() {

@@ -127,6 +127,14 @@ class KvMapTest {
   }
 
   @Test
+  void anUndecodableKeyIsReportedWithItsExactBytes() {
+    kv.put(new byte[] {'r', 'a', 'w', '/', (byte) 200}, new byte[] {'1'});
+    assertThatThrownBy(() -> numbers(kv, "raw/").keySet().iterator().next())
+        .isInstanceOf(DecodingException.class)
+        .hasMessageContaining("\"raw/\\xc8\"");
+  }
+
+  @Test
   void anUndecodableValueIsReportedAndCanBeOverwritten() {
     KvMap<String, Long> map = numbers(kv, "mixed/");
     kv.put("mixed/a", "text");

@@ -36,7 +36,7 @@ class ImportMessagesTest {
   @Test
   void aLongKeyIsShortenedAndABinaryKeyIsEncoded() {
     assertThat(validate("k".repeat(5000) + ",1")).contains("kkk\"...").hasSizeLessThan(500);
-    assertThat(etcd("'key':'Gw==','value':'?'")).contains("Base64 key \"Gw==\"");
+    assertThat(etcd("'key':'Gw==','value':'?'")).contains("key \"\\x1b\"");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.ratiskv.spring;
 
 import io.ratiskv.client.KvClient;
+import io.ratiskv.protocol.KeyText;
 import io.ratiskv.recipes.KvReentrantLock;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -136,7 +137,8 @@ final class KvLockRegistry implements LockRegistry {
     public void unlock() {
       Use use = uses.get(name);
       if (use == null || use.holder != Thread.currentThread()) {
-        throw new IllegalMonitorStateException("the current thread does not hold the lock " + name);
+        throw new IllegalMonitorStateException(
+            "the current thread does not hold the lock " + KeyText.of(name));
       }
       if (--use.holds == 0) {
         use.holder = null;

@@ -13,6 +13,7 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Watch;
 import io.ratiskv.internal.MustStartInTime;
+import io.ratiskv.protocol.KeyText;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeMap;
@@ -104,7 +105,7 @@ final class SessionEvents implements SmartLifecycle {
           isMissingEvents = true;
           LOG.warn(
               "This instance misses session events until it watches {} again: {}",
-              format.prefix(),
+              KeyText.of(format.prefix()),
               why.getMessage());
         }
         if (!listener.hasStarted) {

@@ -1,5 +1,7 @@
 package io.ratiskv.client.internal;
 
+import static io.ratiskv.protocol.KeyText.quote;
+
 import io.ratiskv.client.internal.Failure.Kind;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Code;
@@ -57,10 +59,6 @@ public final class Refusals {
             + (keys.size() == 1 ? "" : "at least one of ")
             + String.join(", ", named)
             + (keys.size() > named.size() ? " and " + (keys.size() - named.size()) + " more" : ""));
-  }
-
-  private static String quote(ByteString key) {
-    return '"' + key.toStringUtf8() + '"';
   }
 
   /** Returns whether a request that was rejected with this code is retryable. */

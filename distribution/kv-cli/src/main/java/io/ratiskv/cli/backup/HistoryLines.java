@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ratiskv.cli.console.Printable;
 import io.ratiskv.cli.continuous.PastChange;
 import io.ratiskv.cli.continuous.Point;
+import io.ratiskv.protocol.KeyText;
 import io.ratiskv.service.monitor.Json;
 import io.ratiskv.statemachine.core.map.Expiry;
 import io.ratiskv.statemachine.core.map.Value;
@@ -72,9 +73,9 @@ final class HistoryLines {
     StringJoiner line = new StringJoiner("  ");
     line.add(Long.toString(change.version()))
         .add(origin.wallMillis() == 0 ? "-" : Point.format(origin.wallMillis()))
-        .add(origin.principal().isEmpty() ? "-" : Printable.of(origin.principal().getBytes(UTF_8)))
+        .add(origin.principal().isEmpty() ? "-" : KeyText.of(origin.principal().getBytes(UTF_8)))
         .add(type(change))
-        .add(Printable.of(change.key().array()));
+        .add(KeyText.of(change.key().array()));
     if (change.value() != null) {
       line.add(shown(change.value()));
     }
@@ -119,7 +120,7 @@ final class HistoryLines {
 
   private static String shown(byte[] bytes) {
     boolean isCut = bytes.length > SHOWN_VALUE_BYTES;
-    String text = Printable.of(isCut ? Arrays.copyOf(bytes, SHOWN_VALUE_BYTES) : bytes);
-    return '"' + text.replace("\"", "\\\"") + '"' + (isCut ? "... " + bytes.length + " bytes" : "");
+    String text = KeyText.quote(isCut ? Arrays.copyOf(bytes, SHOWN_VALUE_BYTES) : bytes);
+    return text + (isCut ? "... " + bytes.length + " bytes" : "");
   }
 }

@@ -7,6 +7,7 @@ import io.ratiskv.cli.console.Shell;
 import io.ratiskv.client.CallListener;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.protocol.KeyText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -73,7 +74,7 @@ public abstract class DataCommand implements Callable<Integer> {
   }
 
   int noSuchKey(String key) {
-    shell.note("no such key: " + key);
+    shell.note("no such key: " + KeyText.of(key));
     return ExitCode.NOT_FOUND.number();
   }
 
@@ -82,7 +83,10 @@ public abstract class DataCommand implements Callable<Integer> {
    * exist. Returns the exit code.
    */
   int conditionFailed(String key, long version) {
-    String present = version == 0 ? "no such key: " + key : key + " has version " + version;
+    String present =
+        version == 0
+            ? "no such key: " + KeyText.of(key)
+            : KeyText.of(key) + " has version " + version;
     shell.note("not applied: " + present);
     return ExitCode.CONDITION_FAILED.number();
   }

@@ -9,6 +9,7 @@ import io.ratiskv.cli.console.SignalHook;
 import io.ratiskv.cli.console.StandardOutput;
 import io.ratiskv.client.CallListener;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.protocol.KeyText;
 import io.ratiskv.recipes.KvLock;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -121,7 +122,7 @@ public final class LockCommand extends DataCommand {
       KvLock lock = new KvLock(kv, name, ttl);
       Optional<KvLock.Held> acquired = lock.tryAcquire(wait == null ? Duration.ZERO : wait);
       if (acquired.isEmpty()) {
-        shell.note("not run: another process holds the lock " + name);
+        shell.note("not run: another process holds the lock " + KeyText.of(name));
         return ExitCode.CONDITION_FAILED.number();
       }
       needsRelease.set(true);
@@ -154,7 +155,7 @@ public final class LockCommand extends DataCommand {
     if (needsRelease.getAndSet(false)) {
       shell.note(
           "warning: the release of the lock "
-              + name
+              + KeyText.of(name)
               + " is unconfirmed, so the lock may stay taken until its --ttl has passed");
     }
   }

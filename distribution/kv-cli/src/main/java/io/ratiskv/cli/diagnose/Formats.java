@@ -1,6 +1,6 @@
 package io.ratiskv.cli.diagnose;
 
-import io.ratiskv.cli.console.Printable;
+import io.ratiskv.protocol.KeyText;
 import io.ratiskv.protocol.v1.ClientGroup;
 import java.util.List;
 import java.util.Locale;
@@ -48,8 +48,8 @@ final class Formats {
     return untrusted.isEmpty() ? "-" : key(ByteString.copyFromUtf8(untrusted));
   }
 
-  /** Returns a key as {@link Printable} text. */
+  /** Returns a key as {@linkplain KeyText printable text}. */
   static String key(ByteString key) {
-    return Printable.of(key.toByteArray());
+    return KeyText.of(key.toByteArray());
   }
 }

@@ -2,9 +2,9 @@ package io.ratiskv.cli.transfer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ratiskv.protocol.KeyText;
 import io.ratiskv.protocol.Limits;
 import java.util.Arrays;
-import java.util.Base64;
 
 /**
  * One key to import. The constructor throws a {@link BadFileException} if the store would reject
@@ -15,7 +15,7 @@ import java.util.Base64;
  */
 @SuppressWarnings("ArrayRecordComponent") // Rows are never compared.
 record Row(long line, byte[] key, byte[] value, long ttlMillis) {
-  private static final int SHOWN_KEY_CHARS = 200;
+  private static final int SHOWN_KEY_BYTES = 200;
 
   Row {
     if (key.length == 0) {
@@ -34,18 +34,8 @@ record Row(long line, byte[] key, byte[] value, long ttlMillis) {
 
   /** Names a key in a message, on one line and without control characters. */
   static String describe(byte[] key) {
-    String text = new String(key, UTF_8);
-    if (!Arrays.equals(text.getBytes(UTF_8), key)
-        || text.chars().anyMatch(Character::isISOControl)) {
-      return "Base64 key " + quote(Base64.getEncoder().encodeToString(key));
-    }
-    return "key " + quote(text);
-  }
-
-  private static String quote(String text) {
-    return text.length() > SHOWN_KEY_CHARS
-        ? "\"" + text.substring(0, SHOWN_KEY_CHARS) + "\"..."
-        : "\"" + text + "\"";
+    byte[] shown = Arrays.copyOf(key, Math.min(key.length, SHOWN_KEY_BYTES));
+    return "key " + KeyText.quote(shown) + (shown.length < key.length ? "..." : "");
   }
 
   /** Encodes text as UTF-8, rejecting unpaired surrogates with an error for the given line. */

@@ -1,9 +1,9 @@
 package io.ratiskv.cli.transfer;
 
 import io.ratiskv.cli.console.Count;
-import io.ratiskv.cli.console.Printable;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.transfer.KeyStates.State;
+import io.ratiskv.protocol.KeyText;
 import java.util.Arrays;
 import java.util.Set;
 
@@ -37,7 +37,7 @@ record UndoReport(Shell shell, UndoPlan plan, KeyStates states, Set<Long> namedV
     } else if (states.of(key) == State.BACK) {
       how += "; as before, but this undo has no record of restoring it";
     }
-    shell.out().println("changed since: " + Printable.of(plan.name(key)) + "  (" + how + ")");
+    shell.out().println("changed since: " + KeyText.of(plan.name(key)) + "  (" + how + ")");
   }
 
   /** Names each transaction that has both restored and skipped keys, once. */
@@ -51,7 +51,7 @@ record UndoReport(Shell shell, UndoPlan plan, KeyStates states, Set<Long> namedV
                 skipped.length == 1 ? "" : " and " + Count.of(skipped.length - 1L, "other key");
             shell.note(
                 "warning: the transaction of version %d %s only in part, without %s%s"
-                    .formatted(version, restored, Printable.of(plan.name(skipped[0])), others));
+                    .formatted(version, restored, KeyText.of(plan.name(skipped[0])), others));
           }
         });
   }
