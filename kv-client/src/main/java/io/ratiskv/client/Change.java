@@ -1,5 +1,6 @@
 package io.ratiskv.client;
 
+import io.ratiskv.protocol.v1.Change.AppendedTo;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -11,6 +12,8 @@ public final class Change {
 
   /** Null unless the watch requested previous values. */
   private final @Nullable GetResult previous;
+
+  private final @Nullable AppendedTo appendedTo;
 
   /**
    * Wraps a protocol message.
@@ -25,6 +28,15 @@ public final class Change {
     long version = change.getPreviousVersion();
     Entry before = version == 0 ? null : new Entry(key, change.getPreviousValue(), version);
     this.previous = hasPrevious ? GetResult.of(before) : null;
+    this.appendedTo = change.hasAppendedTo() ? change.getAppendedTo() : null;
+  }
+
+  /**
+   * Returns the value that this change extends, if it has only the appended bytes; otherwise null.
+   * Only a mirror requests such changes, so they never reach an application.
+   */
+  @Nullable AppendedTo appendedTo() {
+    return appendedTo;
   }
 
   /** Returns the key with its new value. */

@@ -7,11 +7,10 @@ import io.ratiskv.client.internal.Failure.Kind;
 import io.ratiskv.internal.CriticalThreads;
 import io.ratiskv.internal.MustStartInTime;
 import io.ratiskv.internal.Signal;
+import io.ratiskv.protocol.KeyText;
 import io.ratiskv.protocol.v1.WatchRequest;
 import java.time.Duration;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -24,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * An in-memory copy of a key range that a watch keeps up to date. It lags the cluster by a fraction
  * of a second, and becomes stale while it is {@linkplain #outOfContact out of contact}. Readers see
- * each transaction atomically. Thread-safe.
+ * each transaction atomically. For an append, the mirror receives only the appended bytes.
+ * Thread-safe.
  *
  * <p>Reads wait for the initial state, and throw a {@link DeadlineExceededException} after the
  * client's timeout. Once the mirror is closed or the servers have rejected it permanently, reads
@@ -47,9 +47,8 @@ public final class Mirror implements AutoCloseable {
   private final long timeoutNanos;
   private final OpenWatch watch;
 
-  /** The mirrored entries. This map is also the lock for itself and the fields below. */
-  private final NavigableMap<ByteString, Entry> entries =
-      new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+  /** The mirrored entries. This object is also the lock for itself and the fields below. */
+  private final MirrorEntries entries = new MirrorEntries();
 
   private final Signal progress = new Signal();
 
@@ -77,7 +76,7 @@ public final class Mirror implements AutoCloseable {
         OpenWatch.begin(
             calls.withTimeout(firstNanos),
             range,
-            WatchRequest.newBuilder(),
+            WatchRequest.newBuilder().setAcceptsAppends(true),
             new Updater(),
             this::update);
   }
@@ -126,7 +125,7 @@ public final class Mirror implements AutoCloseable {
     ByteString bytes = ByteString.copyFrom(key);
     if (!range.contains(bytes)) {
       throw new IllegalArgumentException(
-          "the key is not in the range of the mirror: " + bytes.toStringUtf8());
+          "the key is not in the range of the mirror: " + KeyText.quote(bytes));
     }
     awaitState();
     synchronized (entries) {
@@ -144,7 +143,7 @@ public final class Mirror implements AutoCloseable {
     awaitState();
     List<Entry> all;
     synchronized (entries) {
-      all = List.copyOf(entries.values());
+      all = entries.all();
     }
     return calls.plainReads().addEntries(all);
   }
@@ -276,8 +275,7 @@ public final class Mirror implements AutoCloseable {
     public void state(List<Entry> all) {
       isNew = true;
       synchronized (entries) {
-        entries.clear();
-        all.forEach(entry -> entries.put(entry.keyBytes(), entry));
+        entries.replaceAll(all);
       }
     }
 
@@ -285,13 +283,7 @@ public final class Mirror implements AutoCloseable {
     public void changed(List<Change> changes) {
       isNew = true;
       synchronized (entries) {
-        for (Change change : changes) {
-          if (change.deleted()) {
-            entries.remove(change.entry().keyBytes());
-          } else {
-            entries.put(change.entry().keyBytes(), change.entry());
-          }
-        }
+        entries.apply(changes);
       }
     }
 

@@ -121,6 +121,9 @@ final class OpenWatch implements Watch {
       }
       try {
         dispatch(whole);
+      } catch (MirrorEntries.Mismatch e) {
+        LOG.warn("A mirror loads its state again, because {}", e.getMessage());
+        call.reloadState();
       } catch (RuntimeException | Error e) {
         close();
         String text = "the listener of a watch threw " + e;

@@ -12,19 +12,24 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.ratiskv.client.ScriptedTransport.ServerEnd;
+import io.ratiskv.protocol.v1.Change;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
 import java.time.Duration;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 @Timeout(30)
@@ -65,6 +70,90 @@ class MirrorTest {
     assertThatThrownBy(() -> mirror.get("a9"))
         .isInstanceOf(UnavailableException.class)
         .hasCauseInstanceOf(AccessDeniedException.class);
+  }
+
+  @Test
+  void appendsExtendAValueWithoutChangingEarlierResults() {
+    Mirror mirror = client.async().mirror(RANGE);
+    ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
+    assertThat(server.take().getAcceptsAppends()).isTrue();
+    server.reply(state(5));
+    IdentityHashMap<GetResult, String> results = new IdentityHashMap<>();
+    String value = "";
+    for (int version = 6; version < 300; version++) {
+      String text = (version + ",").repeat(version % 20);
+      if (version % 100 == 6) {
+        value = text.repeat(version / 2);
+        server.reply(reply(version, put("a1", value)));
+      } else {
+        server.reply(reply(version, append("a1", version - 1, value.length(), text)));
+        value += text;
+      }
+      results.put(mirror.get("a1"), value);
+    }
+    results.forEach((result, expected) -> assertThat(result.valueAsString()).isEqualTo(expected));
+  }
+
+  @Test
+  void anAppendAfterANewStateExtendsTheValueOfThatState() {
+    Mirror mirror = client.async().mirror(RANGE);
+    ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
+    server.reply(state(5));
+    server.reply(reply(6, put("a1", "x".repeat(2_000)), append("a1", 6, 2_000, "y")));
+    server.reply(state(8, "a1"));
+    GetResult loaded = mirror.get("a1");
+    String tail = "z".repeat(2_000);
+
+    server.reply(reply(9, append("a1", loaded.version(), loaded.value().length, tail)));
+
+    assertThat(mirror.get("a1").valueAsString()).isEqualTo(loaded.valueAsString() + tail);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"a1, 6, 3", "a1, 7, 2", "a1, 7, 4", "a3, 7, 3"})
+  void anAppendToAnotherValueChangesNothingAndLoadsTheStateAgain(
+      String key, long version, int length) {
+    Mirror mirror = client.async().mirror(RANGE);
+    ServerEnd<WatchRequest, WatchReply> server = transport.acceptWatch();
+    server.reply(state(5));
+    mirror.onChange(
+        () -> {
+          if (mirror.version() == 6) {
+            // Both replies wait in the buffer until this action returns.
+            server.reply(
+                reply(
+                    7, put("a2", ""), append("a1", 6, 2, "c"), append(key, version, length, "d")));
+            server.reply(changes(8, "a4"));
+          }
+        });
+
+    server.reply(reply(6, put("a1", "ab")));
+
+    assertThat(mirror.version()).isEqualTo(6);
+    assertThat(mirror.entries()).extracting(Entry::valueAsString).containsExactly("ab");
+    ServerEnd<WatchRequest, WatchReply> again = transport.acceptWatch();
+    assertThat(again.take().getAfterVersion()).isZero();
+    again.reply(state(8, "a1", "a2", "a4"));
+    assertThat(keys(mirror)).isEqualTo("a1 a2 a4");
+  }
+
+  private static Change.Builder put(String key, String value) {
+    return Change.newBuilder()
+        .setKey(ByteString.copyFromUtf8(key))
+        .setValue(ByteString.copyFromUtf8(value));
+  }
+
+  private static Change.Builder append(String key, long toVersion, int toLength, String tail) {
+    return put(key, tail)
+        .setAppendedTo(Change.AppendedTo.newBuilder().setVersion(toVersion).setLength(toLength));
+  }
+
+  private static WatchReply reply(long version, Change.Builder... changes) {
+    WatchReply.Builder reply = WatchReply.newBuilder().setVersion(version);
+    for (Change.Builder change : changes) {
+      reply.addChanges(change.setVersion(version));
+    }
+    return reply.build();
   }
 
   @Test

@@ -44,6 +44,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
   private final Authorizer access;
   private final KeyRange keys;
   private final boolean withPrevious;
+  private final boolean acceptsAppends;
   private final boolean startsNow;
   private final boolean isPaced;
 
@@ -105,6 +106,7 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     this.rules = access.rules();
     this.keys = new KeyRange(Bytes.copyOf(request.getFrom()), Bytes.copyOf(request.getEnd()));
     this.withPrevious = request.getWithPrevious();
+    this.acceptsAppends = request.getAcceptsAppends();
     this.version = request.getAfterVersion();
     this.epoch = request.getEpoch();
     this.start = request.getStart();
@@ -331,8 +333,14 @@ final class Watch extends RangeCalls.Call<WatchReply> {
     Change.Builder change =
         Change.newBuilder().setKey(from.key().toByteString()).setVersion(from.version());
     Value value = from.value();
+    ChangeHistory.AppendedTo old = from.appendedTo();
     if (value == null) {
       change.setDeleted(true).setExpired(from.isExpired());
+    } else if (acceptsAppends && old != null) {
+      change
+          .setValue(value.tailFrom(old.length()))
+          .setAppendedTo(
+              Change.AppendedTo.newBuilder().setVersion(old.version()).setLength(old.length()));
     } else {
       change.setValue(value.toByteString());
     }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Batch;
+import io.ratiskv.protocol.v1.Change;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.Operation;
@@ -84,6 +85,10 @@ class WatchTest {
         .build();
   }
 
+  private static Operation append(String key, String tail) {
+    return put(key, tail).toBuilder().setKind(Operation.Kind.APPEND).build();
+  }
+
   private static Operation all(Operation... operations) {
     return Operation.newBuilder()
         .setKind(Operation.Kind.TRANSACTION)
@@ -155,9 +160,16 @@ class WatchTest {
                       each.getVersion()
                           + " "
                           + text(each.getKey())
-                          + (each.getDeleted() ? "" : "=" + text(each.getValue()))));
+                          + (each.getDeleted()
+                              ? ""
+                              : "=" + extended(each) + text(each.getValue()))));
     }
     return events;
+  }
+
+  private static String extended(Change change) {
+    Change.AppendedTo old = change.getAppendedTo();
+    return change.hasAppendedTo() ? "(" + old.getLength() + " of " + old.getVersion() + ")" : "";
   }
 
   private static String text(ByteString bytes) {
@@ -645,5 +657,29 @@ class WatchTest {
     assertThat(refusal(call(range().setCluster("d"))).getCode()).isEqualTo(Code.WRONG_CLUSTER);
     ByteString tooLong = ByteString.copyFromUtf8("k".repeat(4097));
     assertThat(refusal(call(range().setEnd(tooLong))).getCode()).isEqualTo(Code.KEY_TOO_LARGE);
+  }
+
+  @Test
+  void onlyAWatchThatAcceptsAppendsGetsTheAppendedBytesAndWhatTheyExtend() throws Exception {
+    watches.close();
+    watches = watches(committer, 3);
+    FakeCall<WatchReply> plain = begin(range().setAfterVersion(3));
+    FakeCall<WatchReply> mirror = begin(range().setAfterVersion(3).setAcceptsAppends(true));
+
+    write(append("b/1", "a"), put("b/1", "2bc"), append("b/3", "x".repeat(2_000)));
+    write(all(append("b/3", "y"), append("b/3", "z")));
+
+    awaitEvents(plain, "4 b/1=2a", "5 b/1=2bc", "6 b/3=large", "7 b/3=large", "7 b/3=large");
+    String[] partial = {
+      "4 b/1=(1 of 2)a", "5 b/1=2bc", "6 b/3=large", "7 b/3=(2000 of 6)y", "7 b/3=(2001 of 7)z"
+    };
+    awaitEvents(mirror, partial);
+    awaitEvents(
+        begin(
+            range()
+                .setFrom(ByteString.copyFromUtf8("b/1"))
+                .setAfterVersion(3)
+                .setAcceptsAppends(true)),
+        partial);
   }
 }

@@ -117,6 +117,14 @@ public final class WatchCall extends StreamCall<WatchReply> {
     }
   }
 
+  /**
+   * Discards all replies that the caller has not taken, so that the next one is the current state.
+   * The watch must have started with a state.
+   */
+  public synchronized void reloadState() {
+    rewindTo(new WatchStart.Position(0, 0));
+  }
+
   private void send(WatchRequest request) {
     if (stream != null && isOpen()) {
       stream.send(() -> request);

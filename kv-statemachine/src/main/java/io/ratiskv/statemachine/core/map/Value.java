@@ -206,6 +206,30 @@ public class Value extends RadixTree.Branch {
     return chunks != null && chunks.isAppended;
   }
 
+  /**
+   * Returns whether this value is known to start with the one that it replaced. That holds after
+   * every append of at least one byte. It compares only short values, and never reads from disk.
+   */
+  public boolean continues(Value replaced) {
+    if (chunks != null) {
+      return chunks.isAppended;
+    }
+    int common = replaced.length();
+    return replaced.chunks == null
+        && common < last.length
+        && last.length <= MAX_COPIED_BYTES
+        && Arrays.equals(last, 0, common, replaced.last, 0, common);
+  }
+
+  /** Returns the bytes from an offset on, without copying them. None of them may be stored. */
+  public ByteString tailFrom(int offset) {
+    int count = length() - offset;
+    int lastUsed = chunks().lastUsed;
+    return count <= lastUsed
+        ? UnsafeByteOperations.unsafeWrap(last, lastUsed - count, count)
+        : heapPart().substring(offset - storedLength());
+  }
+
   /** Returns whether the key has a TTL or belongs to a lease. */
   public boolean expires() {
     return expiry() != null;

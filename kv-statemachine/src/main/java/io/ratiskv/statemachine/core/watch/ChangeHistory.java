@@ -77,6 +77,9 @@ public final class ChangeHistory {
   private long bytes;
   private @Nullable Runnable waiting;
 
+  /** Identifies the value that an append has extended, without retaining it. */
+  public record AppendedTo(long version, int length) {}
+
   /**
    * A change of one key.
    *
@@ -84,6 +87,8 @@ public final class ChangeHistory {
    * @param previous the old value; null if the key did not exist
    * @param isExpired whether the key was deleted because its TTL or lease expired
    * @param bytes the size counted for the change in the history
+   * @param appendedTo stands in for an omitted old value that the new one {@linkplain
+   *     Value#continues continues}; otherwise null
    */
   public record Change(
       long position,
@@ -92,11 +97,18 @@ public final class ChangeHistory {
       @Nullable Value value,
       @Nullable Value previous,
       boolean isExpired,
-      long bytes) {
+      long bytes,
+      @Nullable AppendedTo appendedTo) {
     Change withoutPrevious() {
-      return previous == null
-          ? this
-          : new Change(position, version, key, value, null, isExpired, bytes - replacedBytes());
+      if (previous == null) {
+        return this;
+      }
+      AppendedTo old =
+          value != null && value.continues(previous)
+              ? new AppendedTo(previous.version(), previous.length())
+              : null;
+      return new Change(
+          position, version, key, value, null, isExpired, bytes - replacedBytes(), old);
     }
 
     /** Returns the length of the previous value; 0 if the new one shares its bytes. */
@@ -178,7 +190,7 @@ public final class ChangeHistory {
       kept += now != null && now.isAppended() ? -old.length() : old.length();
     }
     unpublished.add(
-        new Change(end + unpublished.size(), ofVersion, key, now, old, isExpired, kept));
+        new Change(end + unpublished.size(), ofVersion, key, now, old, isExpired, kept, null));
     unpublishedBytes += kept;
     // A disk engine reads the old values, and one batch may delete more of them than the heap
     // holds. Watches need them all, which the batch's work limit bounds.
@@ -188,7 +200,14 @@ public final class ChangeHistory {
       unpublished.set(
           dropped++,
           new Change(
-              oldest.position(), oldest.version(), Bytes.EMPTY, null, null, false, oldest.bytes()));
+              oldest.position(),
+              oldest.version(),
+              Bytes.EMPTY,
+              null,
+              null,
+              false,
+              oldest.bytes(),
+              null));
       unpublishedBytes -= oldest.bytes();
     }
   }

@@ -110,7 +110,7 @@ public final class HistoryFormat {
       out.writeByte(change.isExpired() ? EXPIRED : DELETED);
     } else if (value.isAppended() && previous != null) {
       out.writeByte(APPENDED);
-      writeBytes(value.heapPart().substring(previous.length() - value.storedLength()), out);
+      writeBytes(value.tailFrom(previous.length()), out);
     } else {
       out.writeByte(PUT);
       writeBytes(value.toByteString(), out);
@@ -170,7 +170,7 @@ public final class HistoryFormat {
       value = previous.append(readBytes(in), version);
     }
     latest.put(key, value);
-    return new Change(0, version, key, value, previous, kind == EXPIRED, 0);
+    return new Change(0, version, key, value, previous, kind == EXPIRED, 0, null);
   }
 
   private static Bytes readBytes(DataInputStream in) throws IOException {

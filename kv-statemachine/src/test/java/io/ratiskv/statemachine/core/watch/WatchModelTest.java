@@ -77,6 +77,8 @@ class WatchModelTest {
   /** A change, as the model derives it. */
   private record Event(long version, Bytes key, String value, String previous) {}
 
+  private record Appended(ChangeHistory.AppendedTo to, String tail) {}
+
   private static final class Run {
     private static final List<KeyRange> RANGES =
         List.of(range("a/", "a0"), range("b/", "b0"), range("a/5", "b/3"), KeyRange.ALL);
@@ -94,6 +96,10 @@ class WatchModelTest {
     private final List<Watcher> watchers = new ArrayList<>();
     private Map<Bytes, String> values = Map.of();
     private Map<Bytes, Long> versions = Map.of();
+
+    /** The appends to existing keys, by version. */
+    private final Map<Long, Appended> appends = new HashMap<>();
+
     private long millis;
     private long lease;
 
@@ -153,6 +159,7 @@ class WatchModelTest {
           return;
         }
         for (Change next; most-- > 0 && (next = cursor.peek()) != null; ) {
+          checkAppend(next);
           partial.add(
               new Event(
                   next.version(), next.key(), describe(next.value()), describe(next.previous())));
@@ -163,6 +170,16 @@ class WatchModelTest {
         }
         if (cursor.peek() == null) {
           reach(watched.version());
+        }
+      }
+
+      /** Checks that a mirror can build each appended value from the one before it. */
+      void checkAppend(Change change) {
+        Appended expected = appends.get(change.version());
+        if (expected != null && !withPrevious) {
+          assertThat(change.appendedTo()).isEqualTo(expected.to);
+          assertThat(change.value().tailFrom(expected.to.length()).toStringUtf8())
+              .isEqualTo(expected.tail);
         }
       }
 
@@ -308,10 +325,24 @@ class WatchModelTest {
           send(Leases.close(lease));
         }
         case 3, 4 -> send(deleteRange(prefix + random.nextInt(5), prefix + "~"));
-        case 5, 6, 7 -> send(append(prefix + random.nextInt(9), "y".repeat(700)));
+        case 5, 6, 7 -> appendTo(prefix + random.nextInt(9));
         default -> send(putAll(prefix, 1 + random.nextInt(9), 1 + random.nextInt(2_000)));
       }
       compare();
+    }
+
+    private void appendTo(String key) {
+      int length = 1 + random.nextInt(700);
+      String tail = new String(random.ints(length, 'a', 'z').toArray(), 0, length);
+      Value old;
+      try (KeyWalk walk = replica.state().walk(range(key, key + "\0"), false)) {
+        old = walk.next() ? walk.value() : null;
+      }
+      send(append(key, tail));
+      if (old != null) {
+        var to = new ChangeHistory.AppendedTo(old.version(), old.length());
+        appends.put(replica.state().version(), new Appended(to, tail));
+      }
     }
 
     /** Writes values that together exceed the history, and perhaps moves them to disk. */
