@@ -1,6 +1,5 @@
 package io.ratiskv.cli.transfer;
 
-import io.ratiskv.cli.transfer.UndoRecord.Position;
 import io.ratiskv.client.GetResult;
 import io.ratiskv.client.KvClient;
 import java.util.ArrayList;
@@ -61,7 +60,7 @@ final class KeyStates {
   boolean check(UndoSteps steps, UndoRecord record, IntConsumer progress) {
     read(IntStream.range(0, plan.keys()).toArray(), progress);
     // Read last, the record covers all that a concurrent run has done to those keys.
-    Position done = record.read(early -> states[early] = State.HANDLED);
+    UndoPosition done = record.read(early -> states[early] = State.HANDLED);
     for (int key : steps.keys(0, done.keys()).toArray()) {
       boolean isUntouched = isDamaged(key) && versions[key] != 0;
       boolean mayBeSkipped =

@@ -123,7 +123,7 @@ public final class UndoCommand implements Callable<Integer> {
       KeyStates states = new KeyStates(kv, plan);
       try {
         return restore(plan, steps, states, record);
-      } catch (KvException | UndoPass.Stopped | TemporaryFileException e) {
+      } catch (KvException | UndoStoppedException | TemporaryFileException e) {
         throw stopped(states.count(State.RESTORED), e);
       }
     }
@@ -149,7 +149,8 @@ public final class UndoCommand implements Callable<Integer> {
     IntConsumer onChanged =
         key -> {
           if (!skipsChanged) {
-            throw new UndoPass.Stopped(Row.describe(plan.name(key)) + " changed during the undo");
+            throw new UndoStoppedException(
+                Row.describe(plan.name(key)) + " changed during the undo");
           }
           report.list(key);
         };

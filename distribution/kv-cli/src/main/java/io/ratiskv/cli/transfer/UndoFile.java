@@ -3,8 +3,6 @@ package io.ratiskv.cli.transfer;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.ratiskv.cli.console.Shell;
-import io.ratiskv.cli.transfer.UndoPass.Stopped;
-import io.ratiskv.cli.transfer.UndoRecord.Position;
 import io.ratiskv.client.AccessDeniedException;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
@@ -44,8 +42,8 @@ final class UndoFile {
     path = Path.of(Files.isWritable(Path.of(home)) ? home : temporary, ".kv_undo_" + id);
   }
 
-  Position read(KvClient kv, int allKeys, IntConsumer earlyKeys) {
-    Position position = Position.START;
+  UndoPosition read(KvClient kv, int allKeys, IntConsumer earlyKeys) {
+    UndoPosition position = UndoPosition.START;
     try {
       var all = Files.exists(path) ? Channels.newInputStream(open()).readAllBytes() : new byte[0];
       for (String line : new String(all, ISO_8859_1).split("(?<=\n)", -1)) {
@@ -53,7 +51,7 @@ final class UndoFile {
         int id = fields.length - 1;
         // A commit whose ID is incomplete was never sent.
         if (line.endsWith("\n") || (fields[id].matches("(.+-){3}0") && resolve(kv, fields[id]))) {
-          position = Position.parse(fields[0], allKeys, path.toString());
+          position = UndoPosition.parse(fields[0], allKeys, path.toString());
           Arrays.stream(fields, 1, id).mapToInt(Integer::parseInt).forEach(earlyKeys);
           appliedBytes += line.strip().length() + 1;
         }
@@ -81,7 +79,7 @@ final class UndoFile {
   }
 
   /** Returns whether the conditions held. Between calls, the client must send no other write. */
-  boolean commit(KvClient kv, Transaction transaction, Position after, int[] earlyKeys) {
+  boolean commit(KvClient kv, Transaction transaction, UndoPosition after, int[] earlyKeys) {
     StringBuilder line = new StringBuilder(after.text()).append(',');
     Arrays.stream(earlyKeys).forEach(key -> line.append(key).append(','));
     try {
@@ -124,7 +122,7 @@ final class UndoFile {
       var opened = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
       if (opened.tryLock() == null) {
         opened.close();
-        throw new Stopped("another undo of these lines is running");
+        throw new UndoStoppedException("another undo of these lines is running");
       }
       file = opened;
     }
@@ -136,8 +134,9 @@ final class UndoFile {
     Channels.newOutputStream(open().truncate(offset)).write(text.getBytes(ISO_8859_1));
   }
 
-  private Stopped failed(Exception cause) {
-    return new Stopped("cannot keep the record of this undo in " + path + ": " + cause);
+  private UndoStoppedException failed(Exception cause) {
+    return new UndoStoppedException(
+        "cannot keep the record of this undo in " + path + ": " + cause);
   }
 
   /** Unlocks the file, and deletes it if the undo is complete or the file is empty. */

@@ -1,7 +1,6 @@
 package io.ratiskv.cli.transfer;
 
 import io.ratiskv.cli.transfer.KeyStates.State;
-import io.ratiskv.cli.transfer.UndoRecord.Position;
 import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Outcome;
 import java.time.Duration;
@@ -29,15 +28,6 @@ record UndoPass(
   /** A commit is larger than this only to keep keys together. */
   private static final int USUAL_COMMIT_BYTES = 256 << 10;
 
-  /** Thrown if an undo cannot continue, although no call has failed. */
-  static final class Stopped extends RuntimeException {
-    private static final long serialVersionUID = 1;
-
-    Stopped(String reason) {
-      super(reason);
-    }
-  }
-
   /** Handles all keys. Throws the exception of a failed call. */
   void run() {
     restoreFrom(0, false);
@@ -50,7 +40,7 @@ record UndoPass(
       IntStream.Builder keys = IntStream.builder();
       int end = fillCommit(start, isEarly, keys);
       hasSkipped |= steps.keys(start, end).anyMatch(states::isChanged);
-      Position after = isEarly ? Position.START : new Position(end, hasSkipped);
+      UndoPosition after = isEarly ? UndoPosition.START : new UndoPosition(end, hasSkipped);
       try {
         start = commit(keys.build().toArray(), after) ? end : start;
       } catch (LimitExceededException e) {
@@ -81,7 +71,7 @@ record UndoPass(
     return end;
   }
 
-  private boolean commit(int[] keys, Position after) {
+  private boolean commit(int[] keys, UndoPosition after) {
     Duration scaled = commitTimeout(timeout, Arrays.stream(keys).map(plan::commitBytes).sum());
     if (keys.length == 0 || record.commit(keys, after, scaled)) {
       Arrays.stream(keys).forEach(key -> states.set(key, State.RESTORED));

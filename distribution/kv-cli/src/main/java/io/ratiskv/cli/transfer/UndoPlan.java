@@ -83,7 +83,7 @@ final class UndoPlan {
         byName,
         run -> {
           // The progress key of a finished undo must not return.
-          if (run.get(run.size() - 1).valueBytes >= 0 || !UndoRecord.isKey(run.get(0).name)) {
+          if (run.get(run.size() - 1).valueBytes >= 0 || !ProgressKey.matches(run.get(0).name)) {
             firsts.add(run.get(0));
           }
         });

@@ -1,9 +1,6 @@
 package io.ratiskv.cli.transfer;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.ratiskv.cli.console.Shell;
-import io.ratiskv.cli.transfer.UndoPass.Stopped;
 import io.ratiskv.client.AccessDeniedException;
 import io.ratiskv.client.Expiry;
 import io.ratiskv.client.GetResult;
@@ -16,7 +13,6 @@ import io.ratiskv.client.Transaction;
 import io.ratiskv.client.TransactionResult;
 import io.ratiskv.protocol.Limits;
 import java.time.Duration;
-import java.util.Locale;
 import java.util.function.IntConsumer;
 
 /**
@@ -24,38 +20,12 @@ import java.util.function.IntConsumer;
  * access rules or a full store reject that key, an {@link UndoFile} takes over. Not thread-safe.
  */
 final class UndoRecord implements AutoCloseable {
-  /** The condition and the operation that the progress key adds to a commit. */
-  static final int PARTS = 2;
-
-  private static final String PREFIX = "ratiskv/undo/";
-
-  /** How many keys of the {@link UndoSteps} are done, and whether a changed one was skipped. */
-  record Position(int keys, boolean hasSkipped) {
-    static final Position START = new Position(0, false);
-
-    static Position parse(String text, int allKeys, String place) {
-      if (!text.matches("0\\d{9} [01]") || Integer.parseInt(text, 0, 10, 10) > allKeys) {
-        throw new Stopped("the record of this undo is corrupt: delete " + place);
-      }
-      return new Position(Integer.parseInt(text, 0, 10, 10), text.endsWith("1"));
-    }
-
-    Position max(Position other) {
-      return new Position(Math.max(keys, other.keys), hasSkipped || other.hasSkipped);
-    }
-
-    /** Returns a text of constant length, so that an update needs no space. */
-    String text() {
-      return String.format(Locale.ROOT, "%010d %d", keys, hasSkipped ? 1 : 0);
-    }
-  }
-
   private final Shell shell;
   private final KvClient kv;
   private final UndoPlan plan;
   private final String key;
   private final UndoFile file;
-  private Position position = Position.START;
+  private UndoPosition position = UndoPosition.START;
   private long keyVersion;
   private boolean isDenied;
   private boolean isFull;
@@ -65,22 +35,18 @@ final class UndoRecord implements AutoCloseable {
     this.kv = kv;
     this.plan = plan;
     String id = "%016x".formatted(plan.hash(steps.keys(0, plan.keys()).toArray()));
-    key = PREFIX + id;
+    key = ProgressKey.of(id);
     file = new UndoFile(shell, id);
   }
 
-  static boolean isKey(byte[] name) {
-    return new String(name, ISO_8859_1).startsWith(PREFIX);
-  }
-
   /** Returns the position of earlier runs, and passes on their early keys. Call it once, first. */
-  Position read(IntConsumer earlyKeys) {
+  UndoPosition read(IntConsumer earlyKeys) {
     position = file.read(kv, plan.keys(), earlyKeys);
     try {
       GetResult stored = kv.get(key);
       keyVersion = stored.version();
       String text = stored.valueAsString(position.text());
-      position = position.max(Position.parse(text, plan.keys(), key));
+      position = position.max(UndoPosition.parse(text, plan.keys(), key));
     } catch (AccessDeniedException e) {
       isDenied = true;
     }
@@ -93,24 +59,24 @@ final class UndoRecord implements AutoCloseable {
   /**
    * Restores keys, and records the position after them. Returns whether their conditions held.
    *
-   * @param after {@link Position#START} for early keys, which follow a commit that did not fit
-   * @throws Stopped if another run has advanced the record
+   * @param after {@link UndoPosition#START} for early keys, which follow a commit that did not fit
+   * @throws UndoStoppedException if another run has advanced the record
    */
-  boolean commit(int[] keys, Position after, Duration timeout) {
+  boolean commit(int[] keys, UndoPosition after, Duration timeout) {
     KvClient timed = kv.withTimeout(timeout);
     boolean isOnly = position.keys() == 0 && file.isEmpty() && after.keys() == plan.keys();
-    Position next = position.max(after);
+    UndoPosition next = position.max(after);
     int[] early = after.keys() == 0 ? keys : new int[0];
     boolean isApplied =
         isOnly ? timed.commit(transaction(keys)).applied() : send(timed, keys, next, early);
     if (!isApplied && !isDenied && kv.get(key).version() != keyVersion) {
-      throw new Stopped("another undo of these lines has taken over");
+      throw new UndoStoppedException("another undo of these lines has taken over");
     }
     position = isApplied ? next : position;
     return isApplied;
   }
 
-  private boolean send(KvClient timed, int[] keys, Position next, int[] early) {
+  private boolean send(KvClient timed, int[] keys, UndoPosition next, int[] early) {
     if (isDenied) {
       return file.commit(timed, transaction(keys), next, early);
     }

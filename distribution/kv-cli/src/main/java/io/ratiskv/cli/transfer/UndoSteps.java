@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
  * Transactions that share keys form one step, as far as that fits in a commit. The steps that free
  * space come first, so that an undo works in a full store.
  *
- * <p>The order depends only on the set of lines, because an {@link UndoRecord} is a position in it.
+ * <p>The order depends only on the set of lines, because an {@link UndoPosition} refers to it.
  */
 final class UndoSteps {
   /** The conditions and operations that a transaction may have at every feature level. */
@@ -27,7 +27,7 @@ final class UndoSteps {
   UndoSteps(UndoPlan plan) {
     parents = IntStream.range(0, plan.keys()).toArray();
     int allParts = Arrays.stream(parents).map(plan::commitParts).sum();
-    maxParts = allParts <= MAX_PARTS ? MAX_PARTS : MAX_PARTS - UndoRecord.PARTS;
+    maxParts = allParts <= MAX_PARTS ? MAX_PARTS : MAX_PARTS - ProgressKey.PARTS;
     joinTransactions(plan);
     // An estimate: the lines do not show present TTLs, or which keys will expire or be skipped.
     int[] growth = new int[plan.keys()];

@@ -1,0 +1,10 @@
+package io.ratiskv.cli.transfer;
+
+/** Thrown if an undo cannot continue, although no call has failed. */
+final class UndoStoppedException extends RuntimeException {
+  private static final long serialVersionUID = 1;
+
+  UndoStoppedException(String reason) {
+    super(reason);
+  }
+}
