@@ -300,4 +300,10 @@ class ConfigTest {
     assertThat(Members.parse(list.substring(list.lastIndexOf(' ') + 1), "servers"))
         .hasSize(servers);
   }
+
+  @Test
+  void theTableSaysThatOnlyTheDefaultNumberOfSnapshotEntriesIsLowered() {
+    assertThat(Run.kv("config").out())
+        .containsPattern("snapshot-entries .*\\R# .*heap.*never lowered");
+  }
 }

@@ -31,6 +31,10 @@ import picocli.CommandLine.Spec;
     },
     footer = {"", "Example:", "  kv config --config /etc/ratis-kv/kv.properties --id n1"})
 public final class ConfigCommand implements Callable<Integer> {
+  private static final String SNAPSHOT_ENTRIES_NOTE =
+      "A server with a small heap lowers the default of the setting above, and takes snapshots sooner."
+          + " A value that you set is never lowered, even if it equals the default.";
+
   private final Shell shell;
   private final Settings settings;
 
@@ -74,6 +78,10 @@ public final class ConfigCommand implements Callable<Integer> {
             shell.out().println(object.put("value", found.value()));
           } else {
             shell.out().printf(format, name, found.origin(), found.value());
+            if (name.equals("snapshot-entries")) {
+              // A separate line keeps the row's columns as scripts expect them.
+              shell.out().println("# " + SNAPSHOT_ENTRIES_NOTE);
+            }
           }
         });
     shell.flush();

@@ -92,7 +92,8 @@ public final class ServerOptions {
       description =
           "Take a snapshot and compact the log after this many log entries; at least 1. -1"
               + " disables this trigger. The default is lowered until the log fits into a third of"
-              + " the heap. Default: ${DEFAULT-VALUE}.")
+              + " the heap. A value that you set is never lowered, even if it equals the default."
+              + " Default: ${DEFAULT-VALUE}.")
   long snapshotEntries;
 
   @Option(
