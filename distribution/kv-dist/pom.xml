@@ -115,6 +115,21 @@
             </configuration>
           </execution>
           <execution>
+            <!-- The packages lack the modules' sources, so their README names classes without links. -->
+            <id>readme</id>
+            <phase>prepare-package</phase>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <configuration>
+              <target>
+                <copy file="../../README.md" todir="${project.build.directory}" overwrite="true"/>
+                <replaceregexp file="${project.build.directory}/README.md" encoding="UTF-8" flags="g"
+                               match="\[(`\w+`)\]\([\w-]+/src/[\w/]+\.java\)" replace="\1"/>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
             <id>notices-and-sbom</id>
             <phase>prepare-package</phase>
             <goals>
@@ -284,7 +299,7 @@
                 <data>
                   <type>directory</type>
                   <src>${tree}</src>
-                  <includes>NOTICE,*.md,*.json,*.txt,docs/**,examples/**,integration-tests/**,kv-*/**,monitoring/**</includes>
+                  <includes>NOTICE,*.md,*.json,*.txt,docs/**,examples/**,kv-protocol/**,monitoring/**</includes>
                   <mapper>
                     <type>perm</type>
                     <prefix>/usr/share/doc/ratis-kv</prefix>

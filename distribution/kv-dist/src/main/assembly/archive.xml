@@ -33,7 +33,6 @@
         <include>CONTRIBUTING.md</include>
         <include>LICENSE</include>
         <include>NOTICE</include>
-        <include>README.md</include>
         <include>SECURITY.md</include>
       </includes>
       <fileMode>0644</fileMode>
@@ -54,21 +53,7 @@
         <include>examples/pom.xml</include>
         <include>examples/spring-boot/pom.xml</include>
         <include>examples/spring-boot/src/**</include>
-        <include>integration-tests/src/test/java/io/ratiskv/it/BasicOperationsIT.java</include>
-        <include>integration-tests/src/test/java/io/ratiskv/it/DuplicatesIT.java</include>
-        <include>integration-tests/src/test/java/io/ratiskv/it/SnapshotIT.java</include>
-        <include>integration-tests/src/test/java/io/ratiskv/it/SnapshotInstallIT.java</include>
-        <include>integration-tests/src/test/java/io/ratiskv/it/StaleReadIT.java</include>
-        <include>kv-client/src/main/java/io/ratiskv/client/internal/engine/Writes.java</include>
         <include>kv-protocol/src/main/proto/**/*.proto</include>
-        <include>kv-service/src/main/java/io/ratiskv/service/commit/Committer.java</include>
-        <include>kv-service/src/main/java/io/ratiskv/service/readindex/ReadIndex.java</include>
-        <include>kv-statemachine/src/main/java/io/ratiskv/statemachine/KvStateMachine.java</include>
-        <include>kv-statemachine/src/main/java/io/ratiskv/statemachine/LogRetention.java</include>
-        <include>kv-statemachine/src/main/java/io/ratiskv/statemachine/SnapshotScheduler.java</include>
-        <include>kv-statemachine/src/main/java/io/ratiskv/statemachine/core/BatchExecutor.java</include>
-        <include>kv-statemachine/src/main/java/io/ratiskv/statemachine/core/SessionTable.java</include>
-        <include>kv-statemachine/src/main/java/io/ratiskv/statemachine/core/snapshot/SnapshotWriter.java</include>
       </includes>
       <fileMode>0644</fileMode>
     </fileSet>
@@ -109,6 +94,7 @@
       <outputDirectory>/</outputDirectory>
       <includes>
         <include>ratis-kv-${project.version}.cdx.json</include>
+        <include>README.md</include>
         <include>THIRD-PARTY-NOTICES.txt</include>
       </includes>
       <fileMode>0644</fileMode>

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -59,5 +60,14 @@ class ArchiveIT {
     assertThat(Packages.TREE.resolve(include + "/ratiskv/v1"))
         .isDirectoryContaining("glob:**/kv.proto")
         .isDirectoryContaining("glob:**/admin.proto");
+  }
+
+  @Test
+  void theOnlyJavaFilesInTheArchiveAreExamples() throws Exception {
+    try (Stream<Path> files = Files.walk(Packages.TREE)) {
+      assertThat(files.filter(file -> file.toString().endsWith(".java")))
+          .isNotEmpty()
+          .allMatch(file -> file.startsWith(Packages.TREE.resolve("examples")));
+    }
   }
 }
