@@ -1,7 +1,6 @@
 package io.ratiskv.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.ratiskv.protocol.KeyText;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +41,7 @@ public final class Fetched {
     GetResult result = results.get(ByteString.copyFrom(name));
     if (result == null) {
       throw new IllegalArgumentException(
-          "key \"" + new String(name, UTF_8) + "\" was not fetched; pass it to fetch()");
+          "key " + KeyText.quote(name) + " was not fetched; pass it to fetch()");
     }
     return map.store().decodeValue(name, result);
   }

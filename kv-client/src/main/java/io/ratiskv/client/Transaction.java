@@ -1,6 +1,7 @@
 package io.ratiskv.client;
 
 import io.ratiskv.internal.ClientLog;
+import io.ratiskv.protocol.KeyText;
 import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 import java.util.ArrayList;
@@ -323,10 +324,10 @@ public final class Transaction {
       // Not a static field: the kv command loads this class before it configures logging.
       ClientLog.of(Transaction.class)
           .warn(
-              "The job \"{}\" was added to a transaction after {}. It is queued {}. If you mean that,"
+              "The job {} was added to a transaction after {}. It is queued {}. If you mean that,"
                   + " add it before {}. If not, decide inside transact and use queue.add(tx, job)."
                   + " This warning is logged once",
-              operation.getKey().toStringUtf8(),
+              KeyText.quote(operation.getKey()),
               place,
               meaning,
               place);

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.LimitMessages;
+import io.ratiskv.protocol.KeyText;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.ScanRequest;
@@ -311,7 +312,7 @@ public sealed class Tx implements ReadView permits OpenTx {
           reads.load(List.of(name));
           Entry holder = reads.get(name);
           if (holder == null || holder.version() != token) {
-            String text = "\"" + key + "\" is no longer held with token " + token;
+            String text = KeyText.quote(key) + " is no longer held with token " + token;
             throw KvException.of("transact", new Failure(Failure.Kind.LEASE_ENDED, text), null);
           }
         });

@@ -13,6 +13,7 @@ import io.ratiskv.client.Lease;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.client.UnavailableException;
 import io.ratiskv.internal.ClientLog;
+import io.ratiskv.protocol.KeyText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -66,7 +67,9 @@ public final class KvGroup implements AutoCloseable {
     this.leased = new LeasedKeys(kv);
     this.mirror = kv.async().mirror(KeyRange.prefix(prefix));
     this.task =
-        new BackgroundTask("membership of " + member + " in " + name, this::maintainMembership);
+        new BackgroundTask(
+            "membership of " + KeyText.of(member) + " in " + KeyText.of(name),
+            this::maintainMembership);
   }
 
   /**
@@ -138,7 +141,7 @@ public final class KvGroup implements AutoCloseable {
         try {
           action.run();
         } catch (Throwable e) {
-          LOG.warn("An onChange action of group {} failed", name, e);
+          LOG.warn("An onChange action of group {} failed", KeyText.of(name), e);
         }
       }
       covered = pendingChanges.addAndGet(-covered);

@@ -9,6 +9,7 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.protocol.KeyText;
 import java.time.Duration;
 import java.util.function.Predicate;
 
@@ -58,7 +59,7 @@ public final class KvLatch {
   public void countDown() {
     if (!kv.commit(new Transaction().when(key, If.exists()).increment(key, -1)).applied()) {
       throw new IllegalStateException(
-          "latch " + key + " has no count or has expired; call trySetCount first");
+          "latch " + KeyText.of(key) + " has no count or has expired; call trySetCount first");
     }
   }
 

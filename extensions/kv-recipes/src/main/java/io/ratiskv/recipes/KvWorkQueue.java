@@ -13,6 +13,7 @@ import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Scan;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.Tx;
+import io.ratiskv.protocol.KeyText;
 import io.ratiskv.recipes.JobClaims.Attempt;
 import io.ratiskv.recipes.JobClaims.Claim;
 import java.time.Duration;
@@ -92,7 +93,7 @@ public final class KvWorkQueue {
   public KvWorkQueue withDeadLetters(int maxAttempts, String deadLetterQueue) {
     if (deadLetterQueue.equals(name)) {
       throw new IllegalArgumentException(
-          "the dead-letter queue must differ from the queue itself: \"" + name + "\"");
+          "the dead-letter queue must differ from the queue itself: " + KeyText.quote(name));
     }
     return new KvWorkQueue(
         this, retries.withDeadLetters(maxAttempts, new JobKeys(deadLetterQueue)));

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
+import io.ratiskv.protocol.KeyText;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -57,7 +58,7 @@ public final class LeaderElection implements AutoCloseable {
     this.kv = kv;
     this.candidates = candidates;
     this.listener = requireNonNull(listener, "listener");
-    this.task = new BackgroundTask("election " + name, this::campaign);
+    this.task = new BackgroundTask("election " + KeyText.of(name), this::campaign);
   }
 
   /**

@@ -16,6 +16,7 @@ import io.ratiskv.client.TransactionResult;
 import io.ratiskv.client.UnavailableException;
 import io.ratiskv.internal.ClientLog;
 import io.ratiskv.internal.Releasable;
+import io.ratiskv.protocol.KeyText;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
@@ -43,7 +44,7 @@ final class Recipes {
   static String prefix(String name) {
     if (name.isEmpty() || name.contains("#")) {
       throw new IllegalArgumentException(
-          "name must be non-empty and must not contain '#': \"" + name + "\"");
+          "name must be non-empty and must not contain '#': " + KeyText.quote(name));
     }
     return name + "#";
   }
