@@ -5,6 +5,11 @@ import static java.util.Objects.requireNonNull;
 import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.KeyRange;
+import io.ratiskv.statemachine.core.map.RadixNode;
+import io.ratiskv.statemachine.core.map.RadixTree;
+import io.ratiskv.statemachine.core.map.RadixWalk;
+import io.ratiskv.statemachine.core.map.Value;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -35,13 +40,68 @@ final class Gaps {
   /** The gaps by first row. They neither overlap nor touch. */
   private final NavigableMap<Bytes, Gap> gaps = new TreeMap<>();
 
+  /** A copy of {@link #gaps} that can be frozen, but is slower. Null until it is first needed. */
+  private @Nullable RadixTree freezable;
+
+  private final long maxBytes;
   private long uses;
   private long bytes;
 
-  /** Returns the end of the gap that contains a row; null if there is no such gap. */
-  @Nullable Bytes endAround(Bytes row) {
+  /**
+   * The gaps at one moment. Immutable.
+   *
+   * @param ends the end of each gap, by its first row
+   */
+  record Frozen(RadixNode ends) {
+    /** Returns the gap that contains a row; null if there is no such gap. */
+    @Nullable KeyRange around(Bytes row) {
+      RadixWalk below = new RadixWalk(ends, new KeyRange(Bytes.EMPTY, row.successor()), true);
+      return below.next()
+          ? ifAround(row, below.key(), Bytes.wrap(below.value().toByteArray()))
+          : null;
+    }
+  }
+
+  Gaps() {
+    this(MAX_BYTES);
+  }
+
+  /** Creates an empty set whose {@link #bytes} stay within a limit. */
+  Gaps(long maxBytes) {
+    this.maxBytes = maxBytes;
+  }
+
+  /** Returns the gap that contains a row; null if there is no such gap. */
+  @Nullable KeyRange around(Bytes row) {
     Map.Entry<Bytes, Gap> gap = gaps.floorEntry(row);
-    return gap != null && row.compareTo(gap.getValue().end()) < 0 ? gap.getValue().end() : null;
+    return gap == null ? null : ifAround(row, gap.getKey(), gap.getValue().end());
+  }
+
+  private static @Nullable KeyRange ifAround(Bytes row, Bytes from, Bytes end) {
+    return row.compareTo(end) < 0 ? new KeyRange(from, end) : null;
+  }
+
+  /** Returns the present gaps. Only the first call copies them, which about doubles their heap. */
+  Frozen freeze() {
+    if (freezable == null) {
+      freezable = new RadixTree();
+      gaps.forEach(this::copy);
+    }
+    return new Frozen(freezable.freeze());
+  }
+
+  private void copy(Bytes from, Gap gap) {
+    if (freezable != null) {
+      freezable.put(from, Value.of(gap.end(), 0));
+    }
+  }
+
+  /** Removes all gaps, and returns them. */
+  List<KeyRange> removeAll() {
+    List<KeyRange> all = new ArrayList<>();
+    gaps.forEach((from, gap) -> all.add(new KeyRange(from, gap.end())));
+    all.forEach(gap -> remove(gap.from()));
+    return all;
   }
 
   /**
@@ -61,8 +121,8 @@ final class Gaps {
       }
       return new KeyRange(gap == null ? from : min(end, max(from, gap.getValue().end())), end);
     }
-    Bytes afterGap = endAround(from);
-    from = afterGap == null ? from : min(afterGap, end);
+    KeyRange atStart = around(from);
+    from = atStart == null ? from : min(atStart.end(), end);
     Bytes nextGap = gaps.higherKey(from);
     return new KeyRange(from, nextGap == null ? end : min(nextGap, end));
   }
@@ -111,7 +171,7 @@ final class Gaps {
     if (from.compareTo(gap.end()) >= 0) {
       return;
     }
-    while (!gaps.isEmpty() && bytes + heapBytes(from, gap) > MAX_BYTES) {
+    while (!gaps.isEmpty() && bytes + heapBytes(from, gap) > maxBytes) {
       long median = gaps.values().stream().mapToLong(Gap::used).sorted().toArray()[gaps.size() / 2];
       List<Bytes> old =
           gaps.entrySet().stream()
@@ -121,11 +181,15 @@ final class Gaps {
       old.forEach(this::remove);
     }
     gaps.put(from, gap);
+    copy(from, gap);
     bytes += heapBytes(from, gap);
   }
 
   private void remove(Bytes from) {
     bytes -= heapBytes(from, requireNonNull(gaps.remove(from)));
+    if (freezable != null) {
+      freezable.remove(from);
+    }
   }
 
   private static long heapBytes(Bytes from, Gap gap) {

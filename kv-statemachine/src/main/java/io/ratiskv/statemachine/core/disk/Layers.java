@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Layers implements Values {
   private final Gaps gaps = new Gaps();
+  private final ScanGaps scanGaps = new ScanGaps(this::hasManyChanges);
   private RadixTree active = new RadixTree();
   private RadixNode sealed = LayerView.NO_CHANGES;
   private CachedBase base;
@@ -161,6 +162,7 @@ final class Layers implements Values {
     activeBytes = activeBytes + growth;
     if (now != null && (old == null || old.now == null)) {
       gaps.split(row, this::hasManyChanges);
+      scanGaps.split(row);
     }
   }
 
@@ -206,7 +208,8 @@ final class Layers implements Values {
 
   @Override
   public FrozenValues freeze() {
-    return new LayerView(active.freeze(), sealed, base.uncached());
+    RadixNode changes = active.freeze();
+    return new ScanView(new LayerView(changes, sealed, base.uncached()), scanGaps.freeze(changes));
   }
 
   /** Freezes the active tree and returns it. The previous seal must have finished. */
@@ -215,6 +218,7 @@ final class Layers implements Values {
     active = new RadixTree();
     sealedBytes = activeBytes;
     activeBytes = 0;
+    scanGaps.sealBegun();
     forgetReadRows();
     return sealed;
   }
@@ -227,6 +231,7 @@ final class Layers implements Values {
     sealed = LayerView.NO_CHANGES;
     evictedBytes = evictedBytes + sealedBytes;
     sealedBytes = 0;
+    scanGaps.sealFinished();
     forgetReadRows();
   }
 

@@ -116,6 +116,7 @@ final class MergedWalk implements KeyWalk {
       if (change == null || change.now != null) {
         break;
       }
+      row = next;
       var unused = take(next);
       skipped++;
     }
@@ -183,6 +184,7 @@ final class MergedWalk implements KeyWalk {
     return tombstones;
   }
 
+  /** Returns the row that was last found or skipped. */
   Bytes row() {
     return row;
   }

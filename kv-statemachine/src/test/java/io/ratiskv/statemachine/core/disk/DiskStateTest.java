@@ -272,7 +272,7 @@ class DiskStateTest {
     for (int i = 0; i < 3 * Gaps.MAX_BYTES / 8_000; i++) {
       gaps.add(Bytes.utf8(job(i) + padding + "a"), Bytes.utf8(job(i) + padding + "b"));
       assertThat(gaps.bytes()).isBetween(8_000L, Gaps.MAX_BYTES);
-      assertThat(gaps.endAround(Bytes.utf8(job(i / 100 * 100) + padding + "a"))).isNotNull();
+      assertThat(gaps.around(Bytes.utf8(job(i / 100 * 100) + padding + "a"))).isNotNull();
     }
   }
 
