@@ -3,6 +3,7 @@ package io.ratiskv.statemachine;
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.statemachine.core.disk.DiskState;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.Lock;
 import java.util.function.Supplier;
@@ -13,7 +14,8 @@ import org.slf4j.LoggerFactory;
  * Frees the disk space of data that a database no longer needs. RocksDB compacts only as it is
  * written to, so data that has shrunk needs three more steps: a seal, the release of the previous
  * base, and a compaction. This class also bounds what readers keep, and starts no compaction that
- * could fill the disk: while those of the database might, it runs partial ones that fit.
+ * could fill the disk: while those of the database might, it runs partial ones that fit. If a
+ * compaction runs out of space nevertheless, it makes the database accept further ones.
  *
  * <p>While the disk is nearly full, it compacts as soon as the data has shrunk by a hundredth and
  * by at least 1 MiB, and seals early to shorten the log. {@link DiskSpace} has the other
@@ -34,6 +36,7 @@ final class SpaceReclaimer {
   private final Supplier<DiskSpace> measure;
   private final Executor compactions;
   private final long sealBytes;
+  private final CompactionWarnings warnings = new CompactionWarnings(LOG::warn);
 
   private volatile DiskSpace space;
   private volatile boolean isSealWanted;
@@ -50,6 +53,10 @@ final class SpaceReclaimer {
   /** The most free space since the last seal. */
   private long peakFreeBytes;
 
+  /** Whether a compaction has failed since the disk became nearly full. */
+  private boolean hasFailed;
+
+  private boolean isResuming;
   private boolean isCompacting;
   private boolean isCompactingParts;
   private boolean isAutomatic;
@@ -118,14 +125,24 @@ final class SpaceReclaimer {
   void check() {
     // Outside the lock, which a seal needs.
     space = measure.get();
-    step(space);
+    Optional<String> failure = database.pollCompactionFailure();
+    warnings.checked();
+    failure.ifPresent(warnings::failed);
+    step(space, failure.isPresent());
   }
 
-  private synchronized void step(DiskSpace now) {
+  private synchronized void step(DiskSpace now, boolean hasNewFailure) {
     DiskSpace settled = now.settled();
-    if (isAutomatic != settled.canCompact(settled.database() + sealBytes)) {
+    boolean fitsAutomatic = settled.canCompact(settled.database() + sealBytes);
+    // Once resumed, the database would repeat the compaction that has filled the disk.
+    hasFailed = (hasFailed || hasNewFailure) && now.isLow();
+    if (isAutomatic != (fitsAutomatic && !hasFailed)) {
       isAutomatic = !isAutomatic;
       database.setAutomaticCompaction(isAutomatic);
+    }
+    if (hasNewFailure && !isResuming) {
+      isResuming = true;
+      compactions.execute(this::resume);
     }
     if (now.isLow() && !wasLow) {
       peakBytes = Math.max(peakBytes, settled.database());
@@ -139,7 +156,7 @@ final class SpaceReclaimer {
         now.isLow() ? Math.max(1 << 20, peakBytes / 100) : Math.max(8 << 20, peakBytes / 10);
     long needed = Math.max(Math.min(live, kept.latestBytes()), kept.largestOldBytes());
     // Without automatic compactions, overwritten data needs this one too.
-    boolean isOverdue = !isAutomatic && hasSealed && now.canCompact(keptBytes(now, kept));
+    boolean isOverdue = !fitsAutomatic && hasSealed && now.canCompact(keptBytes(now, kept));
     dueChecks = isOverdue || peakBytes - needed >= worthwhile ? dueChecks + 1 : 0;
     peakFreeBytes = Math.max(peakFreeBytes, settled.free());
     boolean isFilling = peakFreeBytes - settled.free() >= EARLY_SEAL_BYTES;
@@ -160,18 +177,31 @@ final class SpaceReclaimer {
     }
   }
 
+  private void resume() {
+    try {
+      database.resumeCompactions(measure.get().maxPartialCompactionBytes());
+    } catch (StorageException e) {
+      LOG.debug("cannot resume compactions; the next rejected compaction retries", e);
+    } finally {
+      synchronized (this) {
+        isResuming = false;
+      }
+    }
+  }
+
   private synchronized boolean needsPartialCompactions() {
     return !isAutomatic && !isCompacting;
   }
 
   private void compactParts() {
     try {
-      boolean hasProgressed = true;
-      while (hasProgressed && needsPartialCompactions()) {
-        hasProgressed = database.compactPart(measure.get().maxPartialCompactionBytes());
+      while (needsPartialCompactions()
+          && database.compactPart(measure.get().maxPartialCompactionBytes())) {
+        warnings.succeeded();
       }
     } catch (StorageException e) {
       LOG.debug("a partial compaction ended early; the next check retries", e);
+      warnings.endedEarly(String.valueOf(e.getMessage()));
     } finally {
       synchronized (this) {
         isCompactingParts = false;
@@ -215,6 +245,7 @@ final class SpaceReclaimer {
   private void compact(long bytesBefore, long oldPeak) {
     try {
       database.compact();
+      warnings.succeeded();
       LOG.info(
           "compacted the database from {} MiB to {} MiB",
           bytesBefore >> 20,
@@ -222,6 +253,7 @@ final class SpaceReclaimer {
     } catch (StorageException e) {
       // The database itself reports a failure that the server cannot survive.
       LOG.info("a compaction ended early: {}", e.getMessage());
+      warnings.endedEarly(String.valueOf(e.getMessage()));
       synchronized (this) {
         peakBytes = Math.max(peakBytes, oldPeak);
       }

@@ -31,6 +31,7 @@ final class RocksDatabase implements Database {
   private final NativeGuard guard;
   private final RocksSettings settings;
   private final RocksDB db;
+  private final CompactionErrors errors;
   private final boolean isReadOnly;
   private final AtomicInteger loaders = new AtomicInteger();
 
@@ -51,6 +52,7 @@ final class RocksDatabase implements Database {
       settings.close();
       throw guard.convert(e);
     }
+    this.errors = new CompactionErrors(db, settings);
   }
 
   /** Reports missing metadata as a corruption. To RocksDB, it is an ordinary I/O error. */
@@ -138,6 +140,16 @@ final class RocksDatabase implements Database {
     best.ifPresent(
         part -> runCompaction(() -> part.run(db, settings.options.compressionType(), maxBytes)));
     return best.isPresent();
+  }
+
+  @Override
+  public Optional<String> pollCompactionFailure() {
+    return guard.call(errors::poll);
+  }
+
+  @Override
+  public void resumeCompactions(long maxBytes) {
+    runCompaction(() -> errors.clear(maxBytes));
   }
 
   @Override

@@ -15,10 +15,13 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
+import org.rocksdb.Env;
 import org.rocksdb.HistogramType;
 import org.rocksdb.IndexType;
 import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileManager;
 import org.rocksdb.Statistics;
 import org.rocksdb.StringAppendOperator;
 import org.rocksdb.TablePropertiesCollectorFactory;
@@ -65,6 +68,7 @@ final class RocksSettings implements AutoCloseable {
     long shards = Math.max(1, Math.min(64, cacheBytes / MIN_SHARD_BYTES));
     int shardBits = Long.numberOfTrailingZeros(Long.highestOneBit(shards));
     cache = new LRUCache(cacheBytes, shardBits, /* strictCapacityLimit= */ false, INDEX_SHARE);
+    allowSmallCompactionsOnAFullDisk();
     options.setTablePropertiesCollectorFactory(List.of(tombstones));
     options
         .setCreateIfMissing(creates)
@@ -115,6 +119,18 @@ final class RocksSettings implements AutoCloseable {
         ColumnFamilyOptions family =
             ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties)) {
       return new Options(database, requireNonNull(family));
+    }
+  }
+
+  /** Removes the margin of 64 MiB that would keep {@link CompactionErrors#clear} from running. */
+  private void allowSmallCompactionsOnAFullDisk() {
+    // The options share the ownership of the native object.
+    try (SstFileManager files = new SstFileManager(Env.getDefault())) {
+      // 0 selects the default margin.
+      files.setCompactionBufferSize(1);
+      options.setSstFileManager(files);
+    } catch (RocksDBException e) {
+      throw new IllegalStateException("cannot create RocksDB's file manager", e);
     }
   }
 

@@ -1,5 +1,6 @@
 package io.ratiskv.statemachine.core.database;
 
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -35,6 +36,22 @@ public interface Database extends AutoCloseable {
   default boolean compactPart(long maxBytes) {
     return false;
   }
+
+  /**
+   * Returns the reason, if any compaction has failed since the last call for lack of space or from
+   * an I/O error. This includes automatic compactions. Thread-safe.
+   */
+  default Optional<String> pollCompactionFailure() {
+    return Optional.empty();
+  }
+
+  /**
+   * Tries to make the database accept all compactions again, after one has run out of space. That
+   * takes effect within a few seconds. Call it after each failure. May block. Thread-safe.
+   *
+   * @param maxBytes the most that this call may write
+   */
+  default void resumeCompactions(long maxBytes) {}
 
   /** Returns the size of the files that are being written or about to be deleted. Thread-safe. */
   default long temporaryBytes() {
