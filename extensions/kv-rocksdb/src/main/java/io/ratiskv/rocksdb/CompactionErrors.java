@@ -23,6 +23,8 @@ import org.rocksdb.WriteOptions;
  * child class loader has loaded. Thread-safe; must be called inside {@link NativeGuard#call}.
  */
 final class CompactionErrors {
+  private static final String TOO_LARGE = "Compaction too large for the free disk space";
+
   private final RocksDB db;
   private final RocksSettings settings;
 
@@ -36,6 +38,16 @@ final class CompactionErrors {
     this.settings = settings;
   }
 
+  /** Adds the reason to a rejection, which RocksDB's Java API reports only as "Undefined". */
+  static RocksDBException explain(RocksDBException e) {
+    return hasCode(e, Status.Code.Undefined) ? new RocksDBException(TOO_LARGE, e.getStatus()) : e;
+  }
+
+  private static boolean hasCode(RocksDBException e, Status.Code code) {
+    Status status = e.getStatus();
+    return status != null && status.getCode() == code;
+  }
+
   /** Returns the reason, if a compaction has failed or was rejected since the last call. */
   synchronized Optional<String> poll() {
     long oldErrors = errors;
@@ -46,9 +58,7 @@ final class CompactionErrors {
       // Every other error of a compaction stops all writes.
       return Optional.of(writeError().orElse("No space left on device"));
     }
-    return rejections > oldRejections
-        ? Optional.of("Compaction too large for the free disk space")
-        : Optional.empty();
+    return rejections > oldRejections ? Optional.of(TOO_LARGE) : Optional.empty();
   }
 
   /** Returns the error that has stopped all writes. Java can get it only from a write. */
@@ -58,8 +68,7 @@ final class CompactionErrors {
       db.write(options.setDisableWAL(true).setNoSlowdown(true), nothing);
       return Optional.empty();
     } catch (RocksDBException e) {
-      Status status = e.getStatus();
-      boolean isStall = status != null && status.getCode() == Status.Code.Incomplete;
+      boolean isStall = hasCode(e, Status.Code.Incomplete);
       return isStall ? Optional.empty() : Optional.ofNullable(e.getMessage());
     }
   }

@@ -166,7 +166,7 @@ final class RocksDatabase implements Database {
             compaction.run();
           } catch (RocksDBException e) {
             // After a cancellation or on a full disk, all data is still readable: do not report it.
-            StorageException converted = guard.convert(e);
+            StorageException converted = guard.convert(CompactionErrors.explain(e));
             if (!converted.isCorruption()) {
               throw converted;
             }

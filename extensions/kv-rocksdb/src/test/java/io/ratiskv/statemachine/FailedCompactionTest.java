@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ratiskv.statemachine.core.database.Database;
-import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.statemachine.core.disk.DiskState;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.testing.Slow;
@@ -66,7 +65,7 @@ class FailedCompactionTest {
       client.delete("k" + i);
     }
     seal();
-    assertThatThrownBy(database::compact).isInstanceOf(StorageException.class);
+    assertThatThrownBy(database::compact).hasMessageContaining("too large");
     assertThat(database.pollCompactionFailure().orElseThrow()).contains("too large");
 
     checkUntilSmallerThan(2, reclaimer);
