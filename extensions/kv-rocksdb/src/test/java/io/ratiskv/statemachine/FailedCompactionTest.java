@@ -57,6 +57,8 @@ class FailedCompactionTest {
   @Test
   void deletedDataIsFreedAfterACompactionHasRunOutOfSpace() throws IOException {
     putAndSeal(24);
+    // Leaves no small file whose partial compaction would end the rejections by chance.
+    database.compact();
     leaveFree(12);
     SpaceReclaimer reclaimer = reclaimer(() -> new DiskSpace(free(), CAPACITY, directory.bytes()));
     assertThatThrownBy(database::compact).hasMessageContaining("No space left");
