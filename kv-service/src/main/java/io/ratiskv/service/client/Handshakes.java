@@ -66,6 +66,7 @@ final class Handshakes {
             .setMembers(committer.raft().size())
             .setFeatureLevel(featureLevel)
             .setKeepsStartingWatches(true)
+            .setAcceptsScanOrder(true)
             .setExemptsRelayedConnections(!CallOrigin.current().hasOldRelay())
             .setServesStaleReads(true);
     if (leader != null) {

@@ -10,6 +10,7 @@ import io.ratiskv.service.client.RequestMetrics.Outcome;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.commit.Request;
+import io.ratiskv.service.commit.ScanOrder;
 import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.service.diagnostics.LoadSample;
 import io.ratiskv.service.grpc.CallOrigin;
@@ -182,7 +183,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     final ServerCallStreamObserver<M> out;
     private final RangeCalls<?> calls;
     private final Kind kind;
-    private final String origin = CallOrigin.current().header();
+    private final ScanOrder order;
     private final long arrivedNanos = System.nanoTime();
 
     /** The client that the replies are attributed to. Set before the call starts. */
@@ -201,6 +202,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
       this.calls = calls;
       this.kind = kind;
       this.range = range;
+      this.order = ScanOrder.of(range, CallOrigin.current().header());
       this.out = out;
     }
 
@@ -225,15 +227,14 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
       return range.getSerializedSize();
     }
 
-    /** True for a client that cannot be recognized, and for a transaction that may be a retry. */
     @Override
     public final boolean followsAllClients() {
-      return origin.isEmpty() || (range.hasConditions() && !range.getMayOvertake());
+      return order.followsAllClients();
     }
 
     @Override
-    public final String origin() {
-      return origin;
+    public final @Nullable String origin() {
+      return order.origin();
     }
 
     @Override

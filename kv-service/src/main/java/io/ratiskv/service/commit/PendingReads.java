@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * The second half keeps a client's order. No read sees a write that its client sent after it,
  * because that write's entry confirms the read before its first command is applied.
  *
- * <p>A read can also follow a write of another stream: a scan that of its own client, and the retry
- * of a transaction that of any client. It then waits only for the write's first entry, and not for
- * a write that is held back, so that no client's backlog delays another client.
+ * <p>A read can also follow a write of another stream: a watch or a scan that of its own client,
+ * and the retry of a conflict that of any client. It then waits only for the write's first entry,
+ * and not for a write that is held back, so that no client's backlog delays another client.
  *
  * <p>Each read is returned exactly once, to be served or rejected. Not thread-safe: guarded by the
  * lock of {@link CommitQueue}.

@@ -35,7 +35,7 @@ public interface Request {
 
   /**
    * Returns what a client's writes have in common with its scans and watches, which use other
-   * streams but follow those writes; null for any other request.
+   * streams but can follow those writes; null for any other request.
    */
   default @Nullable String origin() {
     return null;

@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Command;
+import io.ratiskv.protocol.v1.OpenView;
 import io.ratiskv.protocol.v1.Refusal;
+import io.ratiskv.protocol.v1.ScanRequest;
+import io.ratiskv.protocol.v1.ScanRequest.Order;
 import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Reply;
@@ -17,12 +20,14 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Queue;
 import java.util.SplittableRandom;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
 /**
  * Drives the real queue through random schedules, without threads, and checks the rule of {@link
- * PendingReads} whenever a read is served. Checks succeed late, fail or get lost; entries are
- * rejected, also halfway; writes linger, and are held back, throttled, postponed or abandoned.
+ * PendingReads} whenever a get, a scan or a new read view is served. Checks succeed late, fail or
+ * get lost; entries are rejected, also halfway; writes linger, and are held back, throttled,
+ * postponed or abandoned.
  */
 class ReadOrderModelTest {
   private static final int CLIENTS = 3;
@@ -70,9 +75,13 @@ class ReadOrderModelTest {
     /** A postponed write is overtaken here, which only real sequence numbers prevent. */
     private final boolean postpones;
 
+    /** Whether writes can be held back or dropped. No read of another stream follows those. */
+    private final boolean holdsWrites;
+
     Schedule(long seed) {
       random = new SplittableRandom(seed);
-      postpones = oneIn(4);
+      holdsWrites = !oneIn(4);
+      postpones = holdsWrites && oneIn(3);
     }
 
     private boolean oneIn(int cases) {
@@ -81,15 +90,16 @@ class ReadOrderModelTest {
 
     void run() {
       raft.roundTripNanos = MICROSECONDS.toNanos(random.nextBoolean() ? 200 : 30_000);
-      queue.limitRate(oneIn(4) ? 2_000_000 : Long.MAX_VALUE);
+      queue.limitRate(holdsWrites && oneIn(3) ? 2_000_000 : Long.MAX_VALUE);
       boolean checksWork = random.nextBoolean();
       for (int left = random.nextInt(300); left > 0; left--) {
         now += random.nextLong(MILLISECONDS.toNanos(oneIn(40) ? 200 : 2));
-        switch (random.nextInt(9)) {
+        switch (random.nextInt(10)) {
           case 0, 1, 2 -> offer(oneIn(3) ? new Put() : new Get());
           case 3 -> endEntry(!oneIn(6));
           case 4 -> endCheck(checksWork || random.nextBoolean());
           case 5 -> reject(queue.removeAbandoned());
+          case 6 -> offer(new Scan());
           default -> poll();
         }
       }
@@ -216,8 +226,13 @@ class ReadOrderModelTest {
     }
 
     private final class Put extends Call implements Request.Write {
-      private final int steps = oneIn(6) ? 100 : 0;
-      private final boolean isAbandoned = oneIn(10);
+      private final int steps = holdsWrites && oneIn(6) ? 100 : 0;
+      private final boolean isAbandoned = holdsWrites && oneIn(10);
+
+      @Override
+      public String origin() {
+        return "client " + client;
+      }
 
       @Override
       public int steps() {
@@ -236,6 +251,69 @@ class ReadOrderModelTest {
 
       @Override
       public void replied(Reply reply) {
+        end(true);
+      }
+    }
+
+    /** A scan or a new read view, on its own stream. */
+    private final class Scan extends Call implements Request.ReadOnly {
+      private final Order wanted = Order.forNumber(random.nextInt(3));
+      private final ScanOrder order = ScanOrder.of(request(), "client " + client);
+      private final List<Call> awaited =
+          calls.stream()
+              .filter(call -> call instanceof Put && !call.hasEnded && call.lingerNanos() == 0)
+              .filter(
+                  call ->
+                      wanted == Order.AFTER_ALL_WRITES
+                          || (wanted == Order.AFTER_OWN_WRITES && call.client == client))
+              .toList();
+
+      private ScanRequest request() {
+        ScanRequest.Builder request = ScanRequest.newBuilder().setOrder(wanted);
+        if (oneIn(3)) {
+          request.setOpenView(OpenView.getDefaultInstance());
+        } else if (oneIn(2)) {
+          request.setConditions(ByteString.EMPTY);
+          // An older client's retry asks for all writes only by leaving out the flag.
+          return (wanted == Order.AFTER_ALL_WRITES
+                  ? request.clearOrder()
+                  : request.setMayOvertake(true))
+              .build();
+        }
+        return request.build();
+      }
+
+      @Override
+      public Object client() {
+        return this;
+      }
+
+      @Override
+      public long lingerNanos() {
+        return 0;
+      }
+
+      @Override
+      public boolean followsAllClients() {
+        return order.followsAllClients();
+      }
+
+      @Override
+      public String origin() {
+        return order.origin();
+      }
+
+      @Override
+      boolean needsOnlyACheck() {
+        return !hasEnded && awaited.stream().allMatch(put -> put.hasEnded);
+      }
+
+      @Override
+      public void serve(KvState state) {
+        require(position < provenCalls, "a scan was served without a proof that began after it");
+        require(
+            holdsWrites || awaited.stream().allMatch(put -> put.hasEnded),
+            "a scan overtook a write that it follows");
         end(true);
       }
     }
@@ -278,7 +356,7 @@ class ReadOrderModelTest {
         require(
             postpones
                 || calls.subList(position, calls.size()).stream()
-                    .noneMatch(later -> later.client == client && later.hasSucceeded),
+                    .noneMatch(later -> later.client().equals(client) && later.hasSucceeded),
             "a read was served after a later request of its client");
         served++;
         end(true);
