@@ -28,8 +28,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
 import org.apache.ratis.thirdparty.io.grpc.InsecureChannelCredentials;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
@@ -46,6 +49,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class ReadsBesideWritesIT {
   private static final KeyRange RANGE = KeyRange.prefix("m/");
   private static final String KEY = "m/k";
+  private static final String LISTING = httpRequest("GET", "").replace(KEY, "?prefix=m/&values");
 
   /** Long election timeouts keep the leader in office while it gets no acknowledgements. */
   private final KvCluster cluster =
@@ -66,10 +70,12 @@ class ReadsBesideWritesIT {
     try (KvClient direct = client().build();
         KvClient relayed = Firewall.aroundNamed(client(), leader::equals).build();
         RedisServer redis = RedisServer.start(client(), freeAddress())) {
-      getsOvertakeAnotherThreadsPut(direct);
-      getsOvertakeAnotherThreadsPut(relayed);
+      readsOvertakeAnotherThreadsPut(direct);
+      readsOvertakeAnotherThreadsPut(relayed);
       readsFollowTheirClientsAsynchronousPut(direct, relayed);
       readsFollowTheirClientsAsynchronousPut(relayed, direct);
+      aScanSeesABacklogOfAsynchronousPuts(direct);
+      aScanSeesABacklogOfAsynchronousPuts(relayed);
       anHttpGetFollowsOnlyThePutOfAClosedConnection(direct);
       aRedisGetFollowsOnlyItsOwnPipeline(redis.address());
       String set = "SET m/k new\r\n";
@@ -104,6 +110,41 @@ class ReadsBesideWritesIT {
     }
   }
 
+  @Test
+  void everyRetryLoopWinsAlthoughAnotherWriteIsPendingWheneverItReads() throws Exception {
+    cluster.start();
+    List<String> starved = new ArrayList<>();
+    try (KvClient rival = client().build()) {
+      for (var loop : RetryLoops.attempts().entrySet()) {
+        try (KvClient kv = client().build()) {
+          kv.put(RetryLoops.KEY, "first");
+          // The second attempt wins, unless the JVM pauses for so long that the loss is forgotten.
+          if (IntStream.range(0, 5)
+              .noneMatch(i -> winsBesidePendingWrite(() -> loop.getValue().test(kv), rival))) {
+            starved.add(loop.getKey());
+          }
+        }
+      }
+    }
+    assertThat(starved).isEmpty();
+  }
+
+  private boolean winsBesidePendingWrite(BooleanSupplier attempt, KvClient rival) {
+    // Opens the rival's session, which could not commit later.
+    rival.put("other", "v");
+    holdCommits();
+    var write = JvmServers.inBackground(() -> rival.append(RetryLoops.KEY, "+"));
+    awaitPendingRequests(1);
+    var wins = JvmServers.inBackground(attempt::getAsBoolean);
+    awaitPendingRequests(2);
+    // This leadership check serves a read that overtakes. The loop's write then takes its place.
+    assertThat(rival.get("absent").found()).isFalse();
+    awaitPendingRequests(2);
+    cluster.heal();
+    write.join();
+    return wins.join();
+  }
+
   private static void loseOverHttp(InetSocketAddress port, KvClient rival) {
     long outdated = rival.put(KEY, "older").version();
     long current = rival.put(KEY, "old").version();
@@ -127,7 +168,7 @@ class ReadsBesideWritesIT {
     return get.join().valueAsString();
   }
 
-  private void getsOvertakeAnotherThreadsPut(KvClient kv) {
+  private void readsOvertakeAnotherThreadsPut(KvClient kv) {
     kv.put(KEY, "old");
     holdCommits();
     var put = JvmServers.inBackground(() -> kv.put(KEY, "new"));
@@ -137,6 +178,12 @@ class ReadsBesideWritesIT {
     assertThat(kv.getAll(KEY, "absent").get(0).valueAsString()).isEqualTo("old");
     assertThat(KvMap.of(kv, "m/", Codec.strings(), Codec.strings()).get("k")).isEqualTo("old");
     assertThat(kv.<String>transact(tx -> tx.get(KEY).valueAsString())).isEqualTo("old");
+    assertThat(kv.scan(RANGE).map(Entry::valueAsString)).containsExactly("old");
+    assertThat(kv.count(RANGE)).isOne();
+    assertThat(kv.<String>read(view -> view.get(KEY).valueAsString())).isEqualTo("old");
+    assertThat(kv.<List<Entry>>transact(tx -> tx.scan(RANGE))).hasSize(1);
+    assertThat(List.copyOf(KvMap.of(kv, "m/", Codec.strings(), Codec.strings()).values()))
+        .containsExactly("old");
     assertThat(put).isNotDone();
 
     cluster.heal();
@@ -150,13 +197,21 @@ class ReadsBesideWritesIT {
     var unused = kv.async().put(KEY, "new");
     awaitPendingRequests(1);
     List<CompletableFuture<String>> own = startEachKindOfRead(kv);
-    awaitPendingRequests(1 + own.size());
+    // The get and the watch wait in the leader, the scan and the read view in the client.
+    awaitPendingRequests(3);
 
     // The leadership checks of these reads also confirm the earlier ones.
     assertAllReturn(startEachKindOfRead(other), "old");
 
     cluster.heal();
     assertAllReturn(own, "new");
+  }
+
+  private static void aScanSeesABacklogOfAsynchronousPuts(KvClient kv) {
+    for (int i = 1; i <= 2000; i++) {
+      var unused = kv.async().put(KEY, "put " + i);
+    }
+    assertThat(kv.scan(RANGE).map(Entry::valueAsString)).containsExactly("put 2000");
   }
 
   private static List<CompletableFuture<String>> startEachKindOfRead(KvClient kv) {
@@ -202,7 +257,9 @@ class ReadsBesideWritesIT {
         impatient.getOutputStream().write(httpRequest("PUT", "new").getBytes(UTF_8));
         awaitPendingRequests(1);
         assertThat(http(address, "GET", "")).endsWith("old");
+        assertThat(exchange(address, LISTING)).contains("old");
       }
+      var listing = JvmServers.inBackground(() -> exchange(address, LISTING));
       var get = JvmServers.inBackground(() -> http(address, "GET", ""));
       awaitPendingRequests(2);
 
@@ -210,6 +267,7 @@ class ReadsBesideWritesIT {
 
       cluster.heal();
       assertThat(get.join()).endsWith("new");
+      assertThat(listing.join()).contains("new");
     }
   }
 
@@ -220,6 +278,9 @@ class ReadsBesideWritesIT {
     awaitPendingRequests(2);
 
     assertThat(redis(port, "GET m/k")).contains("old");
+    assertThat(redis(port, "KEYS m/*")).contains(KEY);
+    assertThat(redis(port, "SCAN 0")).contains(KEY);
+    assertThat(redis(port, "DBSIZE")).startsWith(":1");
 
     cluster.heal();
     assertThat(pipeline.join()).contains("new");

@@ -264,10 +264,9 @@ public final class AsyncKvClient implements AutoCloseable {
   }
 
   /**
-   * Publishes entries from a consistent snapshot; see {@link KvClient#scan(Scan)}. The scan does
-   * not wait for this client's pending writes. Each subscription starts a separate scan and
-   * receives the requested number of entries on the callback executor. The server aborts a scan
-   * whose subscriber requests nothing for a long time.
+   * Publishes entries from a consistent snapshot; see {@link KvClient#scan(Scan)}. Each
+   * subscription starts a separate scan and receives the requested number of entries on the
+   * callback executor. The server aborts a scan whose subscriber requests nothing for a long time.
    */
   public Flow.Publisher<Entry> scan(Scan scan) {
     requireNonNull(scan, "scan");

@@ -12,6 +12,7 @@ import io.ratiskv.client.internal.engine.ReadOrder;
 import io.ratiskv.client.internal.stream.ScanCall;
 import io.ratiskv.client.internal.stream.StreamCall;
 import io.ratiskv.protocol.v1.ScanReply;
+import io.ratiskv.protocol.v1.ScanRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
@@ -51,7 +52,7 @@ final class Calls {
           engine,
           new Turns(),
           new MapPuts(),
-          new RecentConflicts(),
+          new RecentConflicts(System::nanoTime),
           new ConcurrentHashMap<>(),
           new Semaphore(TxReader.MAX_VIEWS),
           isStrict,
@@ -224,7 +225,14 @@ final class Calls {
   }
 
   ScanCall scan(Scan scan) {
-    return engine.scan(scan.request(), timeoutNanos);
+    return scan(scan.request(), timeoutNanos);
+  }
+
+  /** Starts a scan, a count, or a request of a read view. */
+  ScanCall scan(ScanRequest request, long nanos) {
+    ReadOrder order = conflicts().orderOf(request, readOrder);
+    boolean mayOvertake = request.hasConditions() && order != ReadOrder.AFTER_ALL_WRITES;
+    return engine.scan(request.toBuilder().setMayOvertake(mayOvertake).build(), order, nanos);
   }
 
   /** Waits for the next reply of a scan. Returns null after the last reply. */

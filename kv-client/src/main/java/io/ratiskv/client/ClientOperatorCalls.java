@@ -30,7 +30,7 @@ final class ClientOperatorCalls extends OperatorCalls<KvClient, KvAdmin> {
     Scan scan = Scan.of(prefix.isEmpty() ? KeyRange.all() : KeyRange.prefix(prefix));
     ScanRequest request = scan.request().toBuilder().setValueSizes(true).build();
     Calls calls = client.async().calls();
-    ScanCall call = calls.engine().scan(request, calls.timeoutNanos());
+    ScanCall call = calls.scan(request, calls.timeoutNanos());
     try {
       for (ScanReply reply = Calls.next(call); reply != null; reply = Calls.next(call)) {
         reply.getEntriesList().forEach(entries);

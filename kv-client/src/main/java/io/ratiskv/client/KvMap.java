@@ -217,7 +217,7 @@ public final class KvMap<K, V> extends AbstractMap<K, V> implements ConcurrentMa
   @Override
   public boolean replace(K key, V oldValue, V newValue) {
     requireNonNull(oldValue, "oldValue");
-    return setIf(key, equalTo(oldValue), requireNonNull(newValue, "newValue")).matched();
+    return compareAndSet(key, oldValue, requireNonNull(newValue, "newValue"));
   }
 
   @Override
@@ -227,7 +227,15 @@ public final class KvMap<K, V> extends AbstractMap<K, V> implements ConcurrentMa
 
   @Override
   public boolean remove(Object key, @Nullable Object value) {
-    return value != null && setIf(cast(key), equalTo(value), null).matched();
+    return value != null && compareAndSet(cast(key), value, null);
+  }
+
+  private boolean compareAndSet(K key, Object expected, @Nullable V value) {
+    var update = setIf(key, equalTo(expected), value);
+    if (!update.matched() && update.before() != null) {
+      store.recordLoss(key);
+    }
+    return update.matched();
   }
 
   @Override

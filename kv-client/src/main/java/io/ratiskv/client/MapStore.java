@@ -186,6 +186,11 @@ final class MapStore<K, V> {
         });
   }
 
+  /** Records a compare-and-set that the application has lost; see {@link RecentConflicts}. */
+  void recordLoss(K key) {
+    kv.async().calls().conflicts().addLoss(ByteString.copyFrom(encodeKey(key)));
+  }
+
   /** Sets a value, and returns the previous one; null if there was none. */
   @Nullable V put(K key, V value, Expiry expiry) {
     byte[] name = encodeKey(key);

@@ -30,6 +30,7 @@ public final class OpenTx extends Tx implements AutoCloseable {
   private final ReentrantLock lock = new ReentrantLock();
 
   private final TxDeadline deadline;
+  private final RecentConflicts conflicts;
   private final ReadSet reads;
   private final WriteSet writes;
   private volatile boolean isClosed;
@@ -37,12 +38,14 @@ public final class OpenTx extends Tx implements AutoCloseable {
   private OpenTx(Calls calls, TxDeadline deadline, ReadSet reads, WriteSet writes) {
     super(reads, writes, calls, /* rule= */ null);
     this.deadline = deadline;
+    this.conflicts = calls.conflicts();
     this.reads = reads;
     this.writes = writes;
   }
 
   static OpenTx begin(Calls calls) {
-    return begin(calls, new TxDeadline(calls, "transaction", () -> "it did not complete"));
+    Calls ordered = calls.withReadOrder(calls.conflicts().orderOfBegin(calls.readOrder()));
+    return begin(calls, new TxDeadline(ordered, "transaction", () -> "it did not complete"));
   }
 
   static OpenTx begin(Calls calls, TxDeadline deadline) {
@@ -62,7 +65,7 @@ public final class OpenTx extends Tx implements AutoCloseable {
     lock.lock();
     try {
       if (!call(this::tryCommit)) {
-        throw new ConflictException(deadline.lastConflict());
+        throw lost();
       }
     } finally {
       isClosed = true;
@@ -98,10 +101,15 @@ public final class OpenTx extends Tx implements AutoCloseable {
       return super.call(() -> inTime(step));
     } catch (TxConflict conflict) {
       deadline.recordConflict(conflict);
-      throw fail(new ConflictException(conflict.subject()));
+      throw fail(lost());
     } finally {
       lock.unlock();
     }
+  }
+
+  private ConflictException lost() {
+    conflicts.addLoss();
+    return new ConflictException(deadline.lastConflict());
   }
 
   private <R> R inTime(Supplier<R> step) {

@@ -3,7 +3,6 @@ package io.ratiskv.client;
 import io.ratiskv.client.CallListener.Kind;
 import io.ratiskv.client.internal.LimitMessages;
 import io.ratiskv.client.internal.engine.PendingRead;
-import io.ratiskv.client.internal.engine.ReadOrder;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.ScanRequest;
 import java.util.List;
@@ -123,11 +122,6 @@ final class ReadCalls {
   }
 
   private PendingRead ordered(PendingRead call) {
-    if (calls.readOrder() != ReadOrder.AFTER_CONTINUED_WRITES
-        || !calls.conflicts().includeAny(call.keys(), direct, call.createdNanos())) {
-      return call.inOrder(calls.readOrder());
-    }
-    // Asynchronous gets must share one order, or they could overtake each other.
-    return direct ? call.inOrder(ReadOrder.AFTER_ALL_WRITES) : call.contended();
+    return calls.conflicts().ordered(call, calls.readOrder(), direct);
   }
 }

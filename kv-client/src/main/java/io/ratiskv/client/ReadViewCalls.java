@@ -44,7 +44,7 @@ final class ReadViewCalls {
   /** Starts a call, which the caller must close. */
   ScanCall start(ScanRequest request) {
     calls.engine().beforeWait();
-    return calls.engine().scan(request, leftNanos());
+    return calls.scan(request, leftNanos());
   }
 
   /**

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.LimitMessages;
-import io.ratiskv.client.internal.engine.ReadOrder;
 import io.ratiskv.client.internal.stream.ScanCall;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
@@ -86,7 +85,7 @@ final class TxReader {
 
   private long freshUntilNanos;
 
-  /** Whether a get has waited for the client's earlier writes. A scan does not. */
+  /** Whether a get has waited for the client's earlier writes. A scan may miss some. */
   private boolean followsWrites;
 
   /** The latest state that was read. With version 0, the next read is linearizable. */
@@ -152,7 +151,7 @@ final class TxReader {
       return;
     }
     if (!followsWrites) {
-      // The gets in a view must see the client's earlier writes, for which only a get waits.
+      // The gets in a view must see the writes that a get would, even with an older leader.
       await(List.of(key.isEmpty() ? LeaderReadView.FIRST_KEY : key), List.of(), false);
     }
     expire();
@@ -374,11 +373,7 @@ final class TxReader {
   /** Returns null if the server was lost after the first reply, so that the scan must restart. */
   private @Nullable Scanned tryScan(ScanRequest request, Predicate<ByteString> isHidden) {
     Calls calls = deadline.calls();
-    boolean mayOvertake = calls.readOrder() != ReadOrder.AFTER_ALL_WRITES;
-    ScanCall call =
-        calls
-            .engine()
-            .scan(request.toBuilder().setMayOvertake(mayOvertake).build(), calls.timeoutNanos());
+    ScanCall call = calls.scan(request, calls.timeoutNanos());
     // A scan's own timeout starts again with each reply.
     Future<?> timer = calls.engine().runAt(System.nanoTime() + calls.timeoutNanos(), call::close);
     ScanReply first = null;

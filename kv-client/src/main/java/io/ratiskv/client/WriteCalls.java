@@ -175,13 +175,17 @@ final class WriteCalls {
       call.requireEpoch(epoch);
     }
     try {
-      KvFuture<BatchResponse> future = submit(kind, write, Function.identity());
+      KvFuture<BatchResponse> future = send(kind, write, Function.identity());
       onQueued.run();
       BatchResponse response = future.await();
       if (response.isApplied(call.position())) {
         return null;
       }
-      return TxConflict.of(parts.getWhen(response.transaction(call.position()).getFailed()));
+      Condition failed = parts.getWhen(response.transaction(call.position()).getFailed());
+      if (!RecentConflicts.comparedKey(failed).isEmpty()) {
+        calls.conflicts().addContended(failed.getKey(), direct);
+      }
+      return TxConflict.of(failed);
     } catch (AccessDeniedException e) {
       throw kind == Kind.TRANSACTION && Refusals.FORBIDDEN.equals(call.failure())
           ? KvException.of("transaction", Refusals.forbidden(parts), null)
@@ -258,8 +262,10 @@ final class WriteCalls {
   }
 
   private <R> KvFuture<R> submit(Kind kind, Write write, Function<BatchResponse, R> decoder) {
-    Function<BatchResponse, R> result =
-        write.conditions.isEmpty() ? decoder : recordingConflict(write, decoder);
+    return send(kind, write, write.conditions.isEmpty() ? decoder : recordingLoss(write, decoder));
+  }
+
+  private <R> KvFuture<R> send(Kind kind, Write write, Function<BatchResponse, R> result) {
     PendingWrite call = write.call;
     PlainWrites.Sent sent = write.sent;
     if (sent == null) {
@@ -280,16 +286,17 @@ final class WriteCalls {
     return future;
   }
 
-  private <R> Function<BatchResponse, R> recordingConflict(
+  private <R> Function<BatchResponse, R> recordingLoss(
       Write write, Function<BatchResponse, R> decoder) {
     PendingWrite call = write.call;
     // The conditions themselves would keep a second copy of their values.
-    int[] hashes =
-        write.conditions.stream().mapToInt(each -> RecentConflicts.hashOf(each, direct)).toArray();
+    List<ByteString> keys = write.conditions.stream().map(RecentConflicts::comparedKey).toList();
     return response -> {
       int failed = response.transaction(call.position()).getFailed();
-      if (!response.isApplied(call.position()) && failed < hashes.length) {
-        calls.conflicts().add(hashes[failed], System.nanoTime());
+      if (!response.isApplied(call.position())
+          && failed < keys.size()
+          && !keys.get(failed).isEmpty()) {
+        calls.conflicts().addLoss(keys.get(failed));
       }
       return decoder.apply(response);
     };

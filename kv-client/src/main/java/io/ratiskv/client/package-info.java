@@ -76,8 +76,8 @@
  * <ul>
  *   <li>A write is applied at most once. The client retries it until it is acknowledged, and the
  *       servers deduplicate the retries.
- *   <li>A client's writes are applied in call order. A get sees the same client's earlier writes
- *       and every write that was acknowledged to any client.
+ *   <li>A client's writes are applied in call order. A get or scan sees the same client's earlier
+ *       writes and every write that was acknowledged to any client.
  *   <li>Every request completes or fails by its deadline, regardless of what the servers do.
  * </ul>
  *

@@ -40,16 +40,16 @@ public abstract class OperatorCalls<C, A> {
   public abstract void scanSizes(C client, String prefix, Consumer<Entry> entries);
 
   /**
-   * Returns a view whose gets do not follow asynchronous writes, for a client whose callers are
+   * Returns a view whose reads do not follow asynchronous writes, for a client whose callers are
    * independent. They still follow the writes that have timed out, and those before {@link
    * #orderReads}.
    */
   public abstract C withIndependentReads(C client);
 
-  /** Returns a view whose gets wait for the pending writes of all clients. */
+  /** Returns a view whose reads wait for the pending writes of all clients. */
   public abstract C withReadsAfterAllWrites(C client);
 
-  /** Makes all later gets of a client see its writes so far. */
+  /** Makes all later reads of a client see its writes so far. */
   public abstract void orderReads(C client);
 
   /**

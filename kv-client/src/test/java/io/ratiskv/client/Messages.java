@@ -44,6 +44,7 @@ final class Messages {
                 .setServer(server)
                 .setLeader(leader)
                 .setKeepsStartingWatches(true)
+                .setAcceptsScanOrder(true)
                 .setExemptsRelayedConnections(true)
                 .setFeatureLevel(FeatureLevel.NEWEST))
         .build();

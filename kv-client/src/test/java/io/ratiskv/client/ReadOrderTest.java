@@ -9,7 +9,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ratiskv.client.internal.engine.ReadOrder;
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.BatchResult;
+import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Read;
+import io.ratiskv.protocol.v1.ScanRequest.Order;
 import io.ratiskv.protocol.v1.TransactionResult;
 import java.time.Duration;
 import java.util.List;
@@ -18,7 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests which of its client's pending writes a get asks the leader to wait for. */
+/** Tests which of its client's pending writes a read waits for. */
 @Timeout(60)
 @SuppressWarnings("FutureReturnValueIgnored") // These tests check the sent messages.
 class ReadOrderTest {
@@ -124,7 +126,7 @@ class ReadOrderTest {
     assertThat(answerRead().getMayOvertake()).isFalse();
     assertThat(answerRead().getMayOvertake()).as("another key").isTrue();
     kv.async().get("k");
-    assertThat(answerRead().getMayOvertake()).as("an asynchronous get").isTrue();
+    assertThat(answerRead().getMayOvertake()).as("an asynchronous get").isFalse();
   }
 
   @Test
@@ -144,6 +146,116 @@ class ReadOrderTest {
     stream.reply(found(second, 0, List.of("v")));
 
     assertThat(answerRead().getMayOvertake()).isTrue();
+  }
+
+  @Test
+  void aScanFollowsNeitherARenewalNorTheBlockingWriteOfAnotherThread() {
+    lease().renew();
+    stream.takeBatch();
+    inAnotherThread(() -> kv.put("k", "blocking"));
+
+    assertThat(orderOfCount(kv.async())).isEqualTo(Order.AFTER_ACKNOWLEDGED_WRITES);
+  }
+
+  @Test
+  void aScanFollowsAnAsynchronousWriteThatIsStillQueuedButNoLaterWrite() {
+    Batch first = inAnotherThread(() -> kv.put("k", "first"));
+    Batch second = inAnotherThread(() -> kv.put("k", "second"));
+    kv.async().put("k", "queued");
+    stream.assertNothingSent();
+    kv.async().count(KeyRange.all());
+
+    stream.reply(applied(first, 10));
+    stream.reply(applied(second, 11));
+    Batch queued = stream.takeBatch();
+    kv.async().put("k", "later");
+
+    assertScanStartsAfter(queued);
+  }
+
+  @Test
+  void anIndependentScanFollowsAnAsynchronousWriteOnlyOnceItsCallerHasGivenUp() {
+    AsyncKvClient independent = kv.async().withReadOrder(ReadOrder.AFTER_ABANDONED_WRITES);
+    var put = kv.async().put("k", "v");
+    Batch batch = stream.takeBatch();
+    assertThat(orderOfCount(independent)).isEqualTo(Order.AFTER_ACKNOWLEDGED_WRITES);
+
+    put.cancel(false);
+    independent.count(KeyRange.all());
+
+    assertScanStartsAfter(batch);
+  }
+
+  @Test
+  void aScanOrAReadViewThatWaitsForAWriteStillTimesOut() {
+    kv.async().put("k", "v");
+    KvClient hasty = kv.withTimeout(Duration.ofMillis(20));
+
+    assertThatThrownBy(() -> hasty.count(KeyRange.all()))
+        .isInstanceOf(DeadlineExceededException.class);
+    assertThatThrownBy(() -> hasty.read(view -> view.get("k")))
+        .isInstanceOf(DeadlineExceededException.class);
+    transport.assertNoScan();
+  }
+
+  @Test
+  void scansFollowTheWritesOfAnAbandonedSessionUntilALaterWriteIsAcknowledged() {
+    kv.async().put("k", "may still be applied");
+    stream.takeBatch();
+    kv.async().count(KeyRange.all());
+    kv.async().put("k", "rejected");
+    stream.reply(Messages.refused(stream.takeBatch(), Code.MALFORMED));
+    assertThat(transport.nextScan().take().getOrder()).isEqualTo(Order.AFTER_OWN_WRITES);
+
+    kv.async().put("k", "later");
+    stream.open(10);
+    stream.reply(applied(stream.takeBatch(), 10));
+
+    assertThat(orderOfCount(kv.async())).isEqualTo(Order.AFTER_ACKNOWLEDGED_WRITES);
+  }
+
+  @Test
+  void aScanLeavesTheWaitToAnOlderLeader() {
+    kv.async().put("k", "v");
+    kv.async().count(KeyRange.all());
+    stream.disconnect();
+    var welcome = Messages.welcome().toBuilder();
+    welcome.getWelcomeBuilder().clearAcceptsScanOrder();
+
+    transport.accept().reply(welcome.build());
+
+    assertThat(transport.nextScan().take().getOrder()).isEqualTo(Order.AFTER_OWN_WRITES);
+  }
+
+  @Test
+  void aConflictThatTransactRetriesDelaysNeitherScansNorAsynchronousGets() {
+    CompletableFuture.runAsync(
+        () ->
+            kv.transact(
+                tx -> {
+                  tx.put("k", tx.get("k").value());
+                  return null;
+                }),
+        task -> new Thread(task).start());
+    answerRead();
+    lose(stream.takeBatch());
+    assertThat(stream.takeRead().getMayOvertake()).as("the retry").isFalse();
+
+    assertThat(orderOfCount(kv.async())).isEqualTo(Order.AFTER_ACKNOWLEDGED_WRITES);
+    kv.async().get("k");
+    assertThat(answerRead().getMayOvertake()).isTrue();
+  }
+
+  private Order orderOfCount(AsyncKvClient client) {
+    client.count(KeyRange.all());
+    return transport.nextScan().take().getOrder();
+  }
+
+  private void assertScanStartsAfter(Batch batch) {
+    kv.async().calls().engine().tick();
+    transport.assertNoScan();
+    stream.reply(applied(batch, 20));
+    assertThat(transport.nextScan().take().getOrder()).isEqualTo(Order.AFTER_ACKNOWLEDGED_WRITES);
   }
 
   private void lose(Batch batch) {

@@ -33,7 +33,7 @@ final class KeyspaceCommands {
   }
 
   private static CompletableFuture<Reply> size(Connection connection, Call call) {
-    return connection.server().client().count(KeyRange.all()).thenApply(Reply::number);
+    return connection.server().listings().count().thenApply(Reply::number);
   }
 
   private static CompletableFuture<Reply> flushDatabase(Connection connection, Call call) {

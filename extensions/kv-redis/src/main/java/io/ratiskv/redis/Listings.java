@@ -2,6 +2,7 @@ package io.ratiskv.redis;
 
 import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.Entry;
+import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.Scan;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,6 +61,11 @@ final class Listings {
     this.loop = loop;
     this.maxSharedBytes = maxSharedBytes;
     this.maxReplyBytes = maxReplyBytes;
+  }
+
+  /** Counts all keys, which takes no memory. */
+  CompletableFuture<Long> count() {
+    return kv.count(KeyRange.all());
   }
 
   /**

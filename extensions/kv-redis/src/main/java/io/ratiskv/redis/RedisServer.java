@@ -99,7 +99,8 @@ public final class RedisServer implements AutoCloseable {
     OperatorCalls<KvClient, ?> internals = OperatorCalls.get();
     KvClient shared = internals.withReadsAfterAllWrites(client.callbackExecutor(loop).build());
     kv = shared.async();
-    listings = new Listings(kv, loop, maxHeldBytes / 4, 2 * maxHeldBytes);
+    AsyncKvClient independent = internals.withIndependentReads(shared).async();
+    listings = new Listings(independent, loop, maxHeldBytes / 4, 2 * maxHeldBytes);
     executor = new Executor(shared, loop, new ReplyBudget(maxHeldBytes, maxReplyBytes));
     ChannelFuture bound =
         new ServerBootstrap()

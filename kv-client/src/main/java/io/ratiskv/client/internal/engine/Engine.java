@@ -101,7 +101,7 @@ public final class Engine implements Connection.Owner {
             streams::add,
             (change, consumed) -> step(now -> change.run(), () -> false, consumed));
     this.stale = new StaleGets(completions, leader, scans, () -> step(now -> {}));
-    this.calls = new PendingCalls(completions, stale, tuning);
+    this.calls = new PendingCalls(completions, stale, this::runSoon, tuning);
     this.ticks = new TickSchedule(completions, calls, stale, leader);
   }
 
@@ -137,7 +137,7 @@ public final class Engine implements Connection.Owner {
         () -> {});
   }
 
-  /** Makes all later gets see the writes so far, because a caller continues without its result. */
+  /** Makes all later reads see the writes so far, because a caller continues without its result. */
   public void orderReads() {
     lock.lock();
     try {
@@ -147,8 +147,14 @@ public final class Engine implements Connection.Owner {
     }
   }
 
-  public ScanCall scan(ScanRequest request, long timeoutNanos) {
-    return begin(new ScanCall(request, leader, completions::execute, timeoutNanos));
+  /** Starts a scan. The order applies only if the leader confirms its leadership for the scan. */
+  public ScanCall scan(ScanRequest request, ReadOrder order, long timeoutNanos) {
+    ScanCall scan = new ScanCall(request, leader, completions::execute, timeoutNanos);
+    if (request.getStale() || request.getSkipsQuorumCheck() || request.hasInView()) {
+      return begin(scan, () -> {});
+    }
+    scan.hold();
+    return begin(scan, () -> calls.addScan(scan, order, leader.connection()));
   }
 
   /**
@@ -171,15 +177,19 @@ public final class Engine implements Connection.Owner {
     if (start != null) {
       step(now -> calls.addWatch(start));
     }
-    return begin(watch);
+    return begin(watch, () -> {});
   }
 
-  private <C extends StreamCall<?>> C begin(C stream) {
+  private <C extends StreamCall<?>> C begin(C stream, Runnable underLock) {
     streams.add(stream);
     if (closing) {
       stream.close();
     } else {
-      step(ticks::active);
+      step(
+          now -> {
+            ticks.active(now);
+            underLock.run();
+          });
       stream.beginIfDue();
     }
     return stream;
@@ -341,6 +351,7 @@ public final class Engine implements Connection.Owner {
               call -> call.isStale() ? stale.overdue(call, now) : overdue(call, now),
               leader.connection());
           calls.removeStartedWatches();
+          calls.removeScans(scan -> !streams.contains(scan));
           hasTimedStreams = hasTimeouts;
           if (hasTimeouts || !calls.areOnlyForLeases()) {
             ticks.active(now);

@@ -3,6 +3,7 @@ package io.ratiskv.client.internal.engine;
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.leader.Connection;
 import io.ratiskv.client.internal.leader.Tuning;
+import io.ratiskv.client.internal.stream.ScanCall;
 import io.ratiskv.client.internal.stream.WatchStart;
 import io.ratiskv.protocol.v1.BatchReply;
 import io.ratiskv.protocol.v1.Code;
@@ -11,8 +12,10 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +38,7 @@ final class PendingCalls {
   private final List<Reads> reads;
 
   private final StaleGets stale;
+  private final HeldScans scans;
 
   /** In call order. Settled calls are removed by the next tick, or earlier from the head. */
   private final ArrayDeque<PendingCall<?>> calls = new ArrayDeque<>();
@@ -51,11 +55,12 @@ final class PendingCalls {
 
   private boolean sessionClosed;
 
-  PendingCalls(Completions completions, StaleGets stale, Tuning tuning) {
+  PendingCalls(Completions completions, StaleGets stale, Executor scanStarter, Tuning tuning) {
     this.completions = completions;
     this.stale = stale;
     resolves = new Resolves(completions, tuning);
     writes = new Writes(completions, resolves, tuning);
+    scans = new HeldScans(writes, scanStarter);
     afterContinued = new Reads(completions, writes, tuning, 0);
     afterAbandoned = new Reads(completions, writes, tuning, 1L << 60);
     afterAll = new Reads(completions, writes, tuning, 1L << 61);
@@ -95,6 +100,16 @@ final class PendingCalls {
       case AFTER_CONTINUED_WRITES -> afterContinued.add(read.after(lastContinued));
       case AFTER_ALL_WRITES -> afterAll.add(read.after(lastTicket));
     }
+  }
+
+  /** See {@link HeldScans#add}. Only the leader makes a scan wait for blocking writes. */
+  void addScan(ScanCall scan, ReadOrder order, @Nullable Connection to) {
+    long afterTicket = order == ReadOrder.AFTER_ABANDONED_WRITES ? lastAbandoned : lastContinued;
+    scans.add(scan, order, afterTicket, to);
+  }
+
+  void removeScans(Predicate<ScanCall> hasEnded) {
+    scans.removeIf(hasEnded);
   }
 
   /** Makes all later reads see the writes so far. */
@@ -182,6 +197,7 @@ final class PendingCalls {
     resolves.pump(to, writes, now);
     writes.pump(to, deadlineNanos, now);
     reads.forEach(each -> each.pump(to, now));
+    scans.pump(to);
   }
 
   /**

@@ -87,6 +87,8 @@ final class Writes {
   /** Whether a session has been left to the process from which this one may have been copied. */
   private boolean hasLeftSession;
 
+  private boolean hasOrphans;
+
   Writes(Completions completions, Resolves resolves, Tuning tuning) {
     this.completions = completions;
     this.resolves = resolves;
@@ -140,6 +142,19 @@ final class Writes {
       last = batch.firstTicket() <= ticket ? batch.sequence() : last;
     }
     return last;
+  }
+
+  /** Returns whether no write with this ticket or an earlier one is queued or in flight. */
+  boolean areAnsweredUpTo(long ticket) {
+    return queue.firstTicket() > ticket && lastSequence(ticket) < session.firstUnanswered();
+  }
+
+  /**
+   * Returns whether the leader may still apply a batch of an abandoned session. It keeps the order
+   * of a stream, so this ends with the next response to a batch.
+   */
+  boolean hasOrphans() {
+    return hasOrphans;
   }
 
   /** Prepares the session for a new stream, or abandons it if the cluster's epoch has changed. */
@@ -338,6 +353,7 @@ final class Writes {
   void onResponse(BatchId id, BatchResponse response, Connection by) {
     WriteBatch batch = find(id);
     if (batch != null) {
+      hasOrphans = false;
       queue.answered(batch.sentNanos());
       backoff.reset();
       end(batch, by);
@@ -404,6 +420,7 @@ final class Writes {
     end(batch, by);
     Failure failure = Refusals.failure(refusal);
     boolean isUnknown = refusal.getUnknown() || batch.wasResent();
+    hasOrphans |= isUnknown;
     batch.fail(isUnknown ? failure.asUnknown() : failure, completions);
     if (!isUnknown && session.inFlight.isEmpty()) {
       close(by);
@@ -439,6 +456,7 @@ final class Writes {
     Failure failure = new Failure(Kind.SESSION_EXPIRED, why).asUnknown();
     Session last = session;
     session = newSession();
+    hasOrphans |= !last.inFlight.isEmpty();
     on.end(last);
     for (WriteBatch batch : last.inFlight) {
       on.end(batch);

@@ -182,6 +182,11 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     return welcome.getKeepsStartingWatches();
   }
 
+  /** Returns whether the server lets a scan choose which pending writes it waits for. */
+  public boolean acceptsScanOrder() {
+    return welcome.getAcceptsScanOrder();
+  }
+
   /** Returns whether a second relayed connection takes no other client's place at the servers. */
   boolean exemptsRelayedConnections() {
     return welcome.getExemptsRelayedConnections();

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * keepalives, until it is closed.
  */
 public final class ScanCall extends StreamCall<ScanReply> {
-  private final ScanRequest request;
+  private volatile ScanRequest request;
+  private volatile boolean isHeld;
   private final long createdNanos = System.nanoTime();
 
   /** Whether the first reply was partial. Guarded by {@code this}, as are the fields below. */
@@ -40,6 +41,22 @@ public final class ScanCall extends StreamCall<ScanReply> {
       ScanRequest request, LeaderConnection leader, Executor executor, long timeoutNanos) {
     super(leader, executor, Long.MAX_VALUE, timeoutNanos);
     this.request = request;
+  }
+
+  /** Keeps a new call from starting until it is {@linkplain #release released}. */
+  public void hold() {
+    isHeld = true;
+  }
+
+  /** Lets {@link #beginIfDue} start the call, in this order. Call it once. Takes no lock. */
+  public void release(ScanRequest.Order order) {
+    request = request.toBuilder().setOrder(order).build();
+    isHeld = false;
+  }
+
+  @Override
+  boolean isHeld() {
+    return isHeld;
   }
 
   @Override

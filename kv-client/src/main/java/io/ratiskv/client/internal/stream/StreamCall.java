@@ -94,6 +94,11 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
     return false;
   }
 
+  /** Returns whether the call must not start yet. Its timeout runs nevertheless. */
+  boolean isHeld() {
+    return false;
+  }
+
   /** Returns whether the call is bound to its current server and can no longer fail over. */
   boolean isBound() {
     return false;
@@ -159,7 +164,11 @@ public abstract class StreamCall<A extends MessageLite> extends ReplyBuffer<A> {
 
   /** Starts an attempt, unless one is in flight, a backoff is running, or the buffer must drain. */
   public final synchronized void beginIfDue() {
-    if (isOver() || attempt != null || (!isEmpty() && !isPaced()) || finalFailure() != null) {
+    if (isOver()
+        || isHeld()
+        || attempt != null
+        || (!isEmpty() && !isPaced())
+        || finalFailure() != null) {
       return;
     }
     long now = System.nanoTime();

@@ -1,0 +1,68 @@
+package io.ratiskv.client.internal.engine;
+
+import io.ratiskv.client.internal.leader.Connection;
+import io.ratiskv.client.internal.stream.ScanCall;
+import io.ratiskv.protocol.v1.ScanRequest.Order;
+import java.util.Comparator;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.concurrent.Executor;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds each scan back until the client's writes that it must see have their responses. A scan has
+ * its own stream, so it could otherwise reach the leader before them. Guarded by the engine's lock.
+ */
+final class HeldScans {
+  private record Held(ScanCall scan, ReadOrder order, long afterTicket) {}
+
+  private final Queue<Held> held = new PriorityQueue<>(Comparator.comparingLong(Held::afterTicket));
+  private final Writes writes;
+
+  /** Starts the released scans, which must not happen under the engine's lock. */
+  private final Executor starter;
+
+  HeldScans(Writes writes, Executor starter) {
+    this.writes = writes;
+    this.starter = starter;
+  }
+
+  /** Adds a held scan. If it need not wait, it is released now, and the caller must start it. */
+  void add(ScanCall scan, ReadOrder order, long afterTicket, @Nullable Connection to) {
+    if (to != null && to.isReady() && isDue(afterTicket, to)) {
+      scan.release(atLeader(order, to));
+    } else {
+      held.add(new Held(scan, order, afterTicket));
+    }
+  }
+
+  /** Starts the scans that are due. */
+  void pump(Connection to) {
+    while (!held.isEmpty() && isDue(held.element().afterTicket, to)) {
+      Held next = held.remove();
+      next.scan.release(atLeader(next.order, to));
+      starter.execute(next.scan::beginIfDue);
+    }
+  }
+
+  void removeIf(Predicate<ScanCall> hasEnded) {
+    held.removeIf(each -> hasEnded.test(each.scan));
+  }
+
+  /** An older leader always waits for the client's writes, so a held scan would wait twice. */
+  private boolean isDue(long afterTicket, Connection to) {
+    return !to.acceptsScanOrder() || writes.areAnsweredUpTo(afterTicket);
+  }
+
+  /** Returns what the leader still has to wait for. */
+  private Order atLeader(ReadOrder order, Connection to) {
+    if (!to.acceptsScanOrder()) {
+      return Order.AFTER_OWN_WRITES;
+    }
+    if (order == ReadOrder.AFTER_ALL_WRITES) {
+      return Order.AFTER_ALL_WRITES;
+    }
+    return writes.hasOrphans() ? Order.AFTER_OWN_WRITES : Order.AFTER_ACKNOWLEDGED_WRITES;
+  }
+}
