@@ -159,18 +159,17 @@ class ReadOrderTest {
 
   @Test
   void aScanFollowsAnAsynchronousWriteThatIsStillQueuedButNoLaterWrite() {
-    Batch first = inAnotherThread(() -> kv.put("k", "first"));
-    Batch second = inAnotherThread(() -> kv.put("k", "second"));
+    // After a reconnect, writes stay queued until the session is confirmed.
+    stream.disconnect();
     kv.async().put("k", "queued");
-    stream.assertNothingSent();
+    ScriptedTransport.Session next = transport.welcome();
     kv.async().count(KeyRange.all());
 
-    stream.reply(applied(first, 10));
-    stream.reply(applied(second, 11));
-    Batch queued = stream.takeBatch();
+    next.open(9);
+    Batch queued = next.takeBatch();
     kv.async().put("k", "later");
 
-    assertScanStartsAfter(queued);
+    assertScanStartsAfter(queued, next);
   }
 
   @Test
@@ -183,7 +182,7 @@ class ReadOrderTest {
     put.cancel(false);
     independent.count(KeyRange.all());
 
-    assertScanStartsAfter(batch);
+    assertScanStartsAfter(batch, stream);
   }
 
   @Test
@@ -251,10 +250,10 @@ class ReadOrderTest {
     return transport.nextScan().take().getOrder();
   }
 
-  private void assertScanStartsAfter(Batch batch) {
+  private void assertScanStartsAfter(Batch batch, ScriptedTransport.Session on) {
     kv.async().calls().engine().tick();
     transport.assertNoScan();
-    stream.reply(applied(batch, 20));
+    on.reply(applied(batch, 20));
     assertThat(transport.nextScan().take().getOrder()).isEqualTo(Order.AFTER_ACKNOWLEDGED_WRITES);
   }
 
