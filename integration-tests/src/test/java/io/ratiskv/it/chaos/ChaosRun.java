@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Puts a cluster under load and injects random faults, one at a time. Then it heals all faults,
@@ -27,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * thread interleaving.
  */
 final class ChaosRun {
+  private static final Logger LOG = LoggerFactory.getLogger(ChaosRun.class);
+
   /** The lowest throughput, in calls per second, that yields enough operations to check. */
   private static final int MIN_CALM_RATE = 100;
 
@@ -74,17 +78,23 @@ final class ChaosRun {
   }
 
   /**
-   * Executes the run on a new cluster. A run that covers too little fails, because it would
-   * otherwise keep passing after a change disabled the faults.
+   * Executes the run on a new cluster. A run that finds no fault but covers too little is repeated
+   * once. It then fails, because it would otherwise keep passing after a change disabled the
+   * faults.
    *
    * @throws AssertionError with the seed, schedule and files, if a guarantee was violated or the
    *     run covered too little
    */
   ChaosReport run() throws Exception {
+    return attempt(/* mayRepeat= */ true);
+  }
+
+  private ChaosReport attempt(boolean mayRepeat) throws Exception {
+    Judgement judgement;
     try (LogWatch log = LogWatch.begin(Failure.file(target, seed, "log"));
         ChaosCluster cluster = target.start();
         LabNetwork network = new LabNetwork(seed, cluster.tls())) {
-      Judgement judgement = new Judgement(cluster, history);
+      judgement = new Judgement(cluster, history);
       Schedule schedule = schedule(cluster, network);
       @Nullable Throwable cause = null;
       try {
@@ -94,13 +104,19 @@ final class ChaosRun {
         cause = e;
       }
       log.found().forEach(line -> judgement.add("in the log: " + line));
-      if (!judgement.problems().isEmpty()) {
-        cluster.keepData();
-        throw new Failure(target, seed, schedule, history, cluster)
-            .because(judgement.problems(), cause);
+      if (judgement.problems().isEmpty()) {
+        return new ChaosReport(answered, calmRate, coverage, schedule.struck());
       }
-      return new ChaosReport(answered, calmRate, coverage, schedule.struck());
+      if (!mayRepeat || !judgement.isInconclusive()) {
+        cluster.keepData();
+        throw new Failure(target, seed, schedule, history, cluster).because(judgement, cause);
+      }
     }
+    // Only now, because closing the cluster can still reveal a fault. The gate prints this line.
+    LOG.warn("REPEATED: {} with -Dseed={}, {}", target.name(), seed, judgement.problems());
+    ChaosRun again = new ChaosRun(target, seed, duration).requiring(required);
+    again.everyFault = everyFault;
+    return again.attempt(/* mayRepeat= */ false);
   }
 
   private Schedule schedule(ChaosCluster cluster, LabNetwork network) {
@@ -130,8 +146,10 @@ final class ChaosRun {
       transfers.start(seed);
       leaseholders.start(seed);
       calmRate = calmRate(load);
-      if (calmRate < MIN_CALM_RATE) {
-        judgement.add("void: " + calmRate + " calls a second before any fault");
+      if (calmRate == 0) {
+        judgement.add("stalled: no call succeeds before any fault");
+      } else if (calmRate < MIN_CALM_RATE) {
+        judgement.addGap("void: " + calmRate + " calls a second before any fault");
       }
       strike(cluster, schedule, load, log);
       judgement.requireProgress();
@@ -140,16 +158,16 @@ final class ChaosRun {
       judge(transfers, judgement);
       leaseholders.judge().forEach(judgement::add);
       judgement.readAll(load.keys().used());
+      judgement.judgeHistory();
       backup.verify(/* allowsGaps= */ target.name().equals(ProcessTargets.disks().name()));
       cluster.awaitWhole();
       awaitExpiry(cluster);
       Engines.awaitEqualBackups(
           cluster.ids().stream().map(cluster::endpoint).toList(), cluster.tls());
       cluster.report(coverage);
-      judgement.judgeHistory();
       required.stream()
           .filter(event -> coverage.of(event) == 0)
-          .forEach(event -> judgement.add("never happened: " + event));
+          .forEach(event -> judgement.addGap("never happened: " + event));
     }
   }
 

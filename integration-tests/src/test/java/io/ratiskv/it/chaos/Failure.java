@@ -33,7 +33,8 @@ final class Failure {
     return folder.resolve(target.name() + "-" + seed + "." + kind).toAbsolutePath();
   }
 
-  AssertionError because(List<String> problems, @Nullable Throwable cause) throws IOException {
+  AssertionError because(Judgement judgement, @Nullable Throwable cause) throws IOException {
+    List<String> problems = judgement.problems();
     Path file = file(target, seed, "jsonl");
     history.writeTo(file);
     return new AssertionError(
@@ -46,7 +47,8 @@ final class Failure {
             "history in " + file + ", log in " + file(target, seed, "log"),
             "schedule:",
             String.join("\n", schedule.lines()),
-            describe()),
+            describe(),
+            judgement.evidence()),
         cause);
   }
 

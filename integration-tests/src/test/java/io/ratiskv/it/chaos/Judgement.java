@@ -3,20 +3,18 @@ package io.ratiskv.it.chaos;
 import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.it.Eventually;
-import io.ratiskv.it.check.AppendChecker;
 import io.ratiskv.it.check.History;
-import io.ratiskv.it.check.LinearizabilityChecker;
+import io.ratiskv.it.check.HistoryReport;
 import io.ratiskv.it.check.Operation;
 import io.ratiskv.it.check.Output;
 import io.ratiskv.it.check.Token;
-import io.ratiskv.it.check.Verdict;
-import io.ratiskv.it.check.VersionOrder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
 
 /** Checks a healed cluster, and the history of its clients. */
 final class Judgement {
@@ -31,6 +29,8 @@ final class Judgement {
   private final ChaosCluster cluster;
   private final History history;
   private final List<String> problems = new ArrayList<>();
+  private final List<String> gaps = new ArrayList<>();
+  private String evidence = "";
 
   Judgement(ChaosCluster cluster, History history) {
     this.cluster = cluster;
@@ -83,34 +83,42 @@ final class Judgement {
   /** Checks that the history is linearizable and has few unknown outcomes. */
   void judgeHistory() {
     List<Operation> all = history.operations();
-    AppendChecker.check(of(all, true)).forEach(violation -> problems.add(violation.toString()));
-    VersionOrder.check(all).forEach(violation -> problems.add(violation.toString()));
-    Verdict verdict = LinearizabilityChecker.check(of(all, false));
-    if (!verdict.equals(Verdict.LINEARIZABLE)) {
-      problems.add(verdict.toString());
-    }
+    HistoryReport report = HistoryReport.of(all, ChaosKeys::isAppendOnly);
+    // First, because a failure lists only some of the problems.
+    problems.addAll(0, report.problems());
+    evidence = report.evidence();
     long unknown = all.stream().filter(Judgement::isUnknown).count();
     if (unknown > MAX_UNKNOWN * all.size()) {
-      problems.add(unknown + " of " + all.size() + " operations stayed unknown, which is too many");
+      addGap(unknown + " of " + all.size() + " operations stayed unknown, which is too many");
     }
-  }
-
-  private static List<Operation> of(List<Operation> all, boolean appendOnly) {
-    return all.stream()
-        .filter(operation -> ChaosKeys.isAppendOnly(operation.key()) == appendOnly)
-        .toList();
   }
 
   private static boolean isUnknown(Operation operation) {
     return operation.status() == Operation.Status.INFO && operation.kind() != Operation.Kind.GET;
   }
 
+  /** Records a violation, a stall or another fault. */
   void add(String problem) {
     problems.add(problem);
   }
 
-  /** Returns the problems found; empty if the run passed. */
+  /** Records that the run has tested too little, which is no evidence of a fault. */
+  void addGap(String gap) {
+    gaps.add("inconclusive: " + gap);
+  }
+
+  /** Returns whether the run has tested too little, and has found no fault. */
+  boolean isInconclusive() {
+    return problems.isEmpty() && !gaps.isEmpty();
+  }
+
+  /** Returns the {@linkplain HistoryReport#evidence evidence} against the history, if any. */
+  String evidence() {
+    return evidence;
+  }
+
+  /** Returns the faults and then the gaps; empty if the run passed. */
   List<String> problems() {
-    return List.copyOf(problems);
+    return Stream.concat(problems.stream(), gaps.stream()).toList();
   }
 }

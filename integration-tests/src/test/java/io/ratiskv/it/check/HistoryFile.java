@@ -32,6 +32,7 @@ import java.util.Locale;
  */
 final class HistoryFile {
   private static final long NO_RETURN = -1;
+  private static final String LINE_START = "{\"n\":";
 
   private HistoryFile() {}
 
@@ -57,6 +58,20 @@ final class HistoryFile {
       }
     }
     return operations;
+  }
+
+  /**
+   * Returns the operations in the output of one failed run. Ignores all other text, the prefixes of
+   * lines, and operations that were printed again.
+   */
+  static List<Operation> extract(String output) {
+    return output
+        .lines()
+        .filter(line -> line.contains(LINE_START))
+        .map(line -> line.substring(line.indexOf(LINE_START)))
+        .distinct()
+        .map(HistoryFile::decode)
+        .toList();
   }
 
   static String encode(Operation operation) {

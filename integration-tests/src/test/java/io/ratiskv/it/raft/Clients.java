@@ -4,9 +4,8 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Outcome;
 import io.ratiskv.it.check.History;
-import io.ratiskv.it.check.LinearizabilityChecker;
+import io.ratiskv.it.check.HistoryReport;
 import io.ratiskv.it.check.Output;
-import io.ratiskv.it.check.Verdict;
 import io.ratiskv.it.raft.Trace.State;
 import java.time.Duration;
 import java.util.Arrays;
@@ -96,9 +95,10 @@ final class Clients implements AutoCloseable {
   }
 
   void checkHistory() {
-    Verdict verdict = LinearizabilityChecker.check(history.operations());
-    if (!verdict.equals(Verdict.LINEARIZABLE)) {
-      trace.fail("the clients' history is " + verdict, null);
+    HistoryReport report = HistoryReport.of(history.operations(), key -> false);
+    if (!report.problems().isEmpty()) {
+      trace.fail(
+          "the clients' history is " + report.problems().get(0) + "\n" + report.evidence(), null);
     }
   }
 
