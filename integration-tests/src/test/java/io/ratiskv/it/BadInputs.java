@@ -52,9 +52,7 @@ abstract class BadInputs {
   }
 
   static KvCluster servers(Engines engines) {
-    return KvCluster.of(3)
-        .withEngines(engines)
-        .withElectionTimeouts(Duration.ofSeconds(5), Duration.ofSeconds(7));
+    return KvCluster.of(3).withEngines(engines).withStableLeader();
   }
 
   @BeforeEach

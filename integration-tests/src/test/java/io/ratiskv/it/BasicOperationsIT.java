@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the basic operations on a cluster without faults. */
 class BasicOperationsIT {
-  @RegisterExtension static final KvCluster cluster = KvCluster.of(3);
+  @RegisterExtension static final KvCluster cluster = KvCluster.of(3).withStableLeader();
 
   private KvClient kv;
 

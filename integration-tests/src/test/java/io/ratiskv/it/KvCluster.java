@@ -101,6 +101,11 @@ public final class KvCluster
     return this;
   }
 
+  /** Keeps the leader in office through a pause of the machine, for tests that need no election. */
+  KvCluster withStableLeader() {
+    return withElectionTimeouts(Duration.ofSeconds(5), Duration.ofSeconds(7));
+  }
+
   /** Shortens the election timeout and the timeouts derived from it. */
   KvCluster withElectionTimeout(Duration timeout) {
     electionTimeout = timeout;
@@ -172,7 +177,18 @@ public final class KvCluster
       }
     }
     servers = MiniServers.start(size, startIndex, snapshots, engines, properties, links);
-    leader();
+    Eventually.until(
+        "all servers follow one leader",
+        () -> presentLeader().filter(this::isFollowedByAll).isPresent());
+  }
+
+  private boolean isFollowedByAll(String leader) {
+    return ids().stream()
+        .map(this::info)
+        .allMatch(
+            each ->
+                division(leader).getId().equals(each.getLeaderId())
+                    && each.getCurrentTerm() == info(leader).getCurrentTerm());
   }
 
   private static TimeDuration time(Duration duration) {
@@ -271,9 +287,16 @@ public final class KvCluster
     servers().restart(id, false);
   }
 
+  /** Kills all servers. The leader is the last, so that the others elect no successor meanwhile. */
+  void killAll() {
+    Optional<String> leader = presentLeader();
+    leader.map(this::idsBut).orElseGet(this::ids).forEach(this::kill);
+    leader.ifPresent(this::kill);
+  }
+
   /** Kills all servers, then restarts them. */
   public void restartAll() throws IOException {
-    ids().forEach(this::kill);
+    killAll();
     for (String id : ids()) {
       restart(id);
     }

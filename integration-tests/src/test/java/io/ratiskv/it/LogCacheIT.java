@@ -42,7 +42,7 @@ class LogCacheIT {
     fillSegments();
     long lastIndex = cluster.info(cluster.leader()).getLastAppliedIndex();
     // A follower cannot close while its log is stalled.
-    cluster.ids().forEach(cluster::kill);
+    cluster.killAll();
     cluster.ids().forEach(id -> cluster.links().slowLog(id, Duration.ofMinutes(2)));
 
     cluster.restartAll();

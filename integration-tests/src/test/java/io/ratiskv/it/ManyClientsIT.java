@@ -12,7 +12,7 @@ class ManyClientsIT {
   private static final int CLIENTS = 16;
   private static final int TOKENS_EACH = 1000;
 
-  @RegisterExtension final KvCluster cluster = KvCluster.of(3);
+  @RegisterExtension final KvCluster cluster = KvCluster.of(3).withStableLeader();
 
   @Test
   void eachAppendOfSixteenClientsTakesEffectOnce() {

@@ -18,9 +18,7 @@ class ReadIndexIT {
   private static final int READS = 20;
 
   /** Long election timeouts keep a leader from stepping down while the test partitions it. */
-  @RegisterExtension
-  final KvCluster cluster =
-      KvCluster.of(3).withElectionTimeouts(Duration.ofSeconds(5), Duration.ofSeconds(7));
+  @RegisterExtension final KvCluster cluster = KvCluster.of(3).withStableLeader();
 
   @Test
   void readsWithoutWritesAddNothingToTheLog() {

@@ -24,7 +24,7 @@ class ReadmeExampleIT {
   private static final Path README = Path.of("..", "README.md");
   private static final Pattern JAVA_BLOCK = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
 
-  @RegisterExtension static final KvCluster CLUSTER = KvCluster.of(3);
+  @RegisterExtension static final KvCluster CLUSTER = KvCluster.of(3).withStableLeader();
 
   @TempDir Path folder;
 

@@ -67,6 +67,7 @@ abstract class RejoiningServers extends JvmServers {
       }
     }
     startAll(members);
+    Settled.await(members);
   }
 
   void startAll(List<Member> servers) {

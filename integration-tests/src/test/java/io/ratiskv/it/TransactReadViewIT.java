@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Tests the attempts of {@link KvClient#transact} that read from a read view. */
 @Slow
 class TransactReadViewIT {
-  @RegisterExtension static final KvCluster cluster = KvCluster.of(3);
+  @RegisterExtension static final KvCluster cluster = KvCluster.of(3).withStableLeader();
 
   @AutoClose private final KvClient kv = cluster.client();
   @AutoClose private final KvClient rival = cluster.client();

@@ -30,19 +30,11 @@ final class ProcessCluster implements ChaosCluster {
   static ProcessCluster start(ProcessSetting setting) throws IOException {
     Path root = Files.createDirectories(Path.of("target", "chaos").toAbsolutePath());
     Path folder = Files.createTempDirectory(root, "processes-");
-    KvProcesses processes = null;
     try {
-      processes = KvProcesses.start(folder, setting::place, Engines.MIXED);
-      processes.awaitAllUp();
-      return new ProcessCluster(folder, setting, processes);
+      return new ProcessCluster(
+          folder, setting, KvProcesses.start(folder, setting::place, Engines.MIXED));
     } catch (IOException | RuntimeException | AssertionError e) {
-      try {
-        if (processes != null) {
-          processes.close();
-        }
-      } finally {
-        setting.close();
-      }
+      setting.close();
       throw e;
     }
   }

@@ -10,6 +10,7 @@ import io.ratiskv.client.ServerStatus;
 import io.ratiskv.it.Engines;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.JvmServers;
+import io.ratiskv.it.Settled;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
@@ -41,10 +42,11 @@ final class Servers extends JvmServers implements AutoCloseable {
     return IntStream.range(0, count).mapToObj(i -> member("n" + i)).toList();
   }
 
-  /** Starts a new cluster. */
+  /** Starts a new cluster, and waits until it has {@link Settled}. */
   void bootstrap(Engine... engines) {
     startTogether(
         IntStream.range(0, engines.length).mapToObj(i -> config(i, engines[i]).build()).toList());
+    Settled.await(members.subList(0, engines.length));
   }
 
   ServerConfig.Builder config(int server, Engine engine) {

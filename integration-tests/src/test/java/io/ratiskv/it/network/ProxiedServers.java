@@ -8,6 +8,7 @@ import io.ratiskv.client.KvException;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.JvmServers;
+import io.ratiskv.it.Settled;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
@@ -49,7 +50,7 @@ public final class ProxiedServers extends JvmServers implements AutoCloseable {
           id, new Ports(client, peer, new TcpProxy(List.of(client)), new TcpProxy(List.of(peer))));
     }
     startTogether(IDS.stream().map(this::config).toList());
-    leader();
+    Settled.await(IDS, this::status);
   }
 
   /** Starts a server that is down. */

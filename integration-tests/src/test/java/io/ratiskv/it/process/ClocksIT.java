@@ -40,7 +40,6 @@ class ClocksIT {
   void start() throws IOException {
     Tool.FAKETIME.require();
     servers = KvProcesses.start(folder, this::place);
-    servers.awaitAllUp();
   }
 
   private Placement place(String id, Path data) {

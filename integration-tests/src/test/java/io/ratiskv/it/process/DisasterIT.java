@@ -39,7 +39,6 @@ class DisasterIT {
   @BeforeEach
   void start() throws IOException {
     servers = KvProcesses.start(folder);
-    servers.awaitAllUp();
   }
 
   @AfterEach
@@ -74,8 +73,6 @@ class DisasterIT {
             "--servers",
             restored.members());
         restored.startAll();
-        // Wait for a leader first, because startup is slow on a busy machine.
-        ServerProcess unused = restored.leader();
         try (KvClient client = restored.client().build()) {
           assertThat(client.get("before").valueAsString()).isEqualTo("the backup");
           assertThat(client.get("after").found()).isFalse();

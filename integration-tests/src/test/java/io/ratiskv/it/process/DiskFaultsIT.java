@@ -45,7 +45,6 @@ class DiskFaultsIT {
     Tool.TMPFS.require();
     disks = new SmallDisks();
     servers = KvProcesses.start(folder, this::place);
-    servers.awaitAllUp();
   }
 
   private Placement place(String id, Path data) {

@@ -27,7 +27,6 @@ class DisklessIT {
   void aRollingRestartUnderLoadLosesNothing() throws IOException {
     try (KvProcesses servers =
         KvProcesses.start(folder, (id, data) -> diskless(data), Engines.MIXED)) {
-      servers.awaitAllUp();
       restartEach(servers);
     }
   }

@@ -8,6 +8,7 @@ import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.it.Engines;
 import io.ratiskv.it.Eventually;
+import io.ratiskv.it.Settled;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.statemachine.StorageConfig.Engine;
@@ -69,7 +70,7 @@ public final class KvProcesses implements AutoCloseable {
   }
 
   /**
-   * Starts three servers.
+   * Starts three servers, and waits until they have {@link Settled}.
    *
    * @param folder the directory for their output
    * @param places returns a server's placement, given its id and default data directory
@@ -96,14 +97,15 @@ public final class KvProcesses implements AutoCloseable {
     return processes;
   }
 
-  /** Starts all servers. If one can't be started, kills those that are already running. */
+  /** Starts all servers, and waits until they have {@link Settled}. Kills them if that fails. */
   void startAll() throws IOException {
     Files.createDirectories(folder);
     try {
       for (ServerProcess server : all()) {
         start(server);
       }
-    } catch (IOException | RuntimeException e) {
+      awaitAllUp();
+    } catch (IOException | RuntimeException | AssertionError e) {
       close();
       throw e;
     }
@@ -237,10 +239,10 @@ public final class KvProcesses implements AutoCloseable {
     return client().buildAsync();
   }
 
-  /** Waits for a leader and for all servers. A quorum can serve while the third is starting. */
+  /** Waits until all servers respond, and the cluster has {@link Settled}. */
   public void awaitAllUp() {
     all().forEach(this::awaitUp);
-    ServerProcess unused = leader();
+    Settled.await(all(), ServerProcess::status);
   }
 
   /** Waits until a server responds. */

@@ -56,7 +56,6 @@ class LostLeaderIT {
   void leasesOutlastTheirTtlAndMirrorsFollowWhileTheLeaderHangsAlsoBehindARelay()
       throws IOException {
     servers = KvProcesses.start(folder);
-    servers.awaitAllUp();
     ServerProcess leader = servers.leader();
     String relay = servers.all().stream().filter(each -> each != leader).toList().get(1).endpoint();
     Duration ttl = Duration.ofSeconds(10);
@@ -96,7 +95,6 @@ class LostLeaderIT {
   }
 
   private void assertSeenSoonAfter(String what, Fault fault, Fault end) throws IOException {
-    servers.awaitAllUp();
     ServerProcess leader = servers.leader();
     try (KvClient writer = servers.client().build();
         KvClient watcher = servers.client().build();

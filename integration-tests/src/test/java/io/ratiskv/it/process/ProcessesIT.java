@@ -28,7 +28,6 @@ class ProcessesIT {
   @BeforeEach
   void start() throws IOException {
     servers = KvProcesses.start(folder);
-    servers.awaitAllUp();
   }
 
   @AfterEach

@@ -35,7 +35,6 @@ class RejoinIT {
   @BeforeEach
   void start() throws IOException {
     servers = KvProcesses.start(folder);
-    servers.awaitAllUp();
   }
 
   @AfterEach

@@ -30,12 +30,6 @@ class RollingRestartIT {
     servers = KvProcesses.prepare(folder.resolve("servers"));
   }
 
-  private void start() throws IOException {
-    servers.startAll();
-    // On a busy machine, startup takes longer than the calls' timeout.
-    servers.awaitAllUp();
-  }
-
   @AfterEach
   void stop() {
     servers.close();
@@ -44,7 +38,7 @@ class RollingRestartIT {
   /** Nothing else is written, so no client entry advances the cluster's time. */
   @Test
   void aKeyExpiresOnTimeEvenIfAllServersOfAnIdleClusterRestart() throws IOException {
-    start();
+    servers.startAll();
     Duration ttl = Duration.ofSeconds(15);
     try (KvClient kv = servers.client().build()) {
       long called = System.nanoTime();
@@ -66,7 +60,7 @@ class RollingRestartIT {
 
   @Test
   void theLeadershipIsTransferredByAnOperatorAndByALeaderThatIsStopped() throws IOException {
-    start();
+    servers.startAll();
     try (AppendLoad load =
             AppendLoad.start(2, () -> servers.client().timeout(TIMEOUT).buildAsync());
         KvAdmin admin = KvAdmin.withTimeout(Eventually.TIMEOUT);

@@ -35,8 +35,6 @@ class TlsFailoverIT {
   void connect(@TempDir Path folder) throws IOException {
     servers = new TlsServers(folder);
     files = servers.files;
-    // A client that finds the leader's port still closed is relayed, and has no standbys.
-    var unused = servers.leadership();
     kv =
         LabNetwork.toleratingPauses(KvClient.builder())
             .endpoints(servers.all().stream().map(ServerProcess::endpoint).toList())
