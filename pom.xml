@@ -69,7 +69,7 @@
 
     <!-- Tests. Surefire and Failsafe both read these properties; see also the profile "full". -->
     <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Duser.language=en -Duser.country=US -Djdk.tls.server.enableSessionTicketExtension=false ${test.jdk.flags} ${test.module.flags} @{test.coverage.agent}</argLine>
-    <excludedGroups>slow,on-request</excludedGroups>
+    <excludedGroups>slow,before-release,on-request</excludedGroups>
     <forkCount>${test.forks}</forkCount>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <test.coverage.agent/>
@@ -83,7 +83,8 @@
     <!-- Tests compare messages, in which numbers follow the locale. This one is for the processes that they start. -->
     <test.locale>C.UTF-8</test.locale>
     <test.module.flags/>
-    <!-- The phase in which the compatibility tests' earlier releases are built from their commits. -->
+    <!-- Which releases are built from their commits for the compatibility tests, and in which phase. -->
+    <test.releases>previous</test.releases>
     <test.releases.phase>none</test.releases.phase>
     <!-- A test that hangs fails after six minutes with a thread dump; a module's tests fail after this time. -->
     <test.timeout.mode>enabled</test.timeout.mode>
@@ -507,7 +508,9 @@
               <junit.jupiter.execution.timeout.default>6 m</junit.jupiter.execution.timeout.default>
               <junit.jupiter.execution.timeout.mode>${test.timeout.mode}</junit.jupiter.execution.timeout.mode>
               <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
+              <junit.jupiter.tempdir.cleanup.mode.default>on_success</junit.jupiter.tempdir.cleanup.mode.default>
               <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
+              <test.excluded>${excludedGroups}</test.excluded>
               <test.full>${test.full}</test.full>
               <test.reports>${project.build.directory}/failsafe-reports</test.reports>
             </systemPropertyVariables>
@@ -562,7 +565,9 @@
               <junit.jupiter.execution.timeout.default>6 m</junit.jupiter.execution.timeout.default>
               <junit.jupiter.execution.timeout.mode>${test.timeout.mode}</junit.jupiter.execution.timeout.mode>
               <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
+              <junit.jupiter.tempdir.cleanup.mode.default>on_success</junit.jupiter.tempdir.cleanup.mode.default>
               <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
+              <test.excluded>${excludedGroups}</test.excluded>
               <test.full>${test.full}</test.full>
               <test.reports>${project.build.directory}/surefire-reports</test.reports>
             </systemPropertyVariables>
@@ -745,13 +750,22 @@
       <!-- The second test level: adds the tests marked @Slow, and more random trials with new seeds. -->
       <id>full</id>
       <properties>
-        <excludedGroups>on-request</excludedGroups>
+        <excludedGroups>before-release,on-request</excludedGroups>
         <forkCount>${test.forks.full}</forkCount>
         <test.full>true</test.full>
         <test.releases.phase>process-test-classes</test.releases.phase>
       </properties>
     </profile>
-    <!-- A slow test that is selected by name runs without -Pfull. -->
+    <profile>
+      <!-- With "full": runs only the tests marked @BeforeRelease. See .ci/before-release. -->
+      <id>before-release</id>
+      <properties>
+        <excludedGroups>on-request</excludedGroups>
+        <groups>before-release</groups>
+        <test.releases>all</test.releases>
+      </properties>
+    </profile>
+    <!-- A test that is selected by name runs whatever its level is. -->
     <profile>
       <id>selected-test</id>
       <activation>

@@ -20,6 +20,7 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
     <test.forks>4</test.forks>
+    <test.forks.full>3</test.forks.full>
   </properties>
 
   <dependencies>
@@ -165,7 +166,7 @@
               <target>
                 <exec executable="bash" failonerror="true" logError="true">
                   <arg file="releases/build"/>
-                  <arg value="all"/>
+                  <arg value="${test.releases}"/>
                   <arg file="${maven.home}/bin/mvn"/>
                   <arg value="-Dmaven.repo.local=${settings.localRepository}"/>
                 </exec>

@@ -34,7 +34,7 @@ jobs:
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
-          # The compatibility tests build earlier releases from their commits.
+          # The compatibility tests build the previous release from its commit.
           fetch-depth: 0
           persist-credentials: false
       - uses: actions/cache@v4
@@ -46,10 +46,12 @@ jobs:
           restore-keys: gate-
       - run: .ci/run
       - if: failure()
+        run: .ci/pack-evidence
+      - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: gate-reports
-          path: "**/target/*-reports"
+          name: gate-evidence
+          path: target/evidence.tar.gz
 
   fast:
     name: Fast level on JDK 25
@@ -67,7 +69,9 @@ jobs:
           cache: maven
       - run: ./mvnw -B -ntp verify
       - if: failure()
+        run: .ci/pack-evidence
+      - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: fast-reports
-          path: "**/target/*-reports"
+          name: fast-evidence
+          path: target/evidence.tar.gz

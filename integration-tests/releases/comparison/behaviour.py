@@ -20,7 +20,7 @@ LEFT_OUT = {
     "they check the sources, the build or the test tools":
         r"\.(Architecture|PackageOrder|Documentation|Reference|CallKinds|RatisInternals)Test$|\.(ThirdParty|LauncherBuild|ClassArchive)IT$"
         r"|\.it\.check|\.Plain(Appends|Elections|Membership|Reads|Snapshots)Test$",
-    "they compare with earlier releases, as the gate does": r"\.it\.compatibility\.|\.(Release|OlderReleases)IT$",
+    "they compare with earlier releases, as the current tests do": r"\.it\.compatibility\.|\.(Release|OlderReleases)IT$",
     "they explore random faults, as the gate does": r"\.it\.(chaos|raft)\.",
 }
 # What these check can change while their own source stays the same.
@@ -137,10 +137,11 @@ def select(test_class, source, current):
         if re.search(pattern, test_class):
             return reason, ()
     text = source.read_text()
-    if ".it." not in test_class or "\n@Slow" not in text or source.stem in DRIVEN_BY_OTHER_FILES or not current.exists():
+    is_slow = "\n@Slow" in text or "\n@BeforeRelease" in text
+    if ".it." not in test_class or not is_slow or source.stem in DRIVEN_BY_OTHER_FILES or not current.exists():
         return None, ()
     changed = [method[1] for method in TEST_METHOD.finditer(text) if method[0] not in current.read_text()]
-    return None if changed else "they are slow cluster tests whose methods the gate still runs unchanged", changed
+    return None if changed else "they are slow cluster tests whose methods still run unchanged", changed
 
 
 def own_tests(old, new, match):

@@ -2,7 +2,7 @@ package io.ratiskv.dist;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ratiskv.testing.Slow;
+import io.ratiskv.testing.BeforeRelease;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -11,11 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Runs the commands in the operations manual. It takes as long as the module's other tests
- * together, so it has its own class, which runs concurrently with them.
- */
-@Slow
+/** Runs the commands in the operations manual, which start over a hundred JVMs. */
+@BeforeRelease
 class ManualOperationsIT {
   @TempDir static Path folder;
 

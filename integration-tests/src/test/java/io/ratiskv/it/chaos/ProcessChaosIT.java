@@ -1,7 +1,9 @@
 package io.ratiskv.it.chaos;
 
 import io.ratiskv.it.chaos.Coverage.Event;
+import io.ratiskv.it.process.Release;
 import io.ratiskv.it.process.Tool;
+import io.ratiskv.testing.BeforeRelease;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testing.TestSeed;
 import java.time.Duration;
@@ -38,7 +40,18 @@ class ProcessChaosIT {
   @Test
   void twoReleasesWithTlsStayLinearizableOnSlowDisksAndDuringAMembershipChange() throws Exception {
     Tool.STRACE.require();
-    run(ProcessTargets.upgrade(), EnumSet.of(Event.READ_AT_NEW_LEADER, Event.RESTART));
+    run(
+        ProcessTargets.upgrade(Release.previous()),
+        EnumSet.of(Event.READ_AT_NEW_LEADER, Event.RESTART));
+  }
+
+  @BeforeRelease
+  @Test
+  void aClusterStaysLinearizableWithAnOlderMemberWhoseGetsWaitForAllWrites() throws Exception {
+    Tool.STRACE.require();
+    run(
+        ProcessTargets.upgrade(Release.V0_9_0),
+        EnumSet.of(Event.READ_AT_NEW_LEADER, Event.RESTART));
   }
 
   private static void run(ChaosTarget target, EnumSet<Event> required) throws Exception {

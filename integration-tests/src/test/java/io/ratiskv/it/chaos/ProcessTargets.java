@@ -1,5 +1,6 @@
 package io.ratiskv.it.chaos;
 
+import io.ratiskv.it.process.Release;
 import io.ratiskv.it.process.Tool;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,8 +30,8 @@ final class ProcessTargets {
     return target("processes-dying-disks", DyingDisks::new);
   }
 
-  static ChaosTarget upgrade() {
-    return target("processes-upgrade", UnfinishedUpgrade::new);
+  static ChaosTarget upgrade(Release release) {
+    return target("processes-upgrade-" + release, () -> new UnfinishedUpgrade(release));
   }
 
   static ChaosTarget links() {

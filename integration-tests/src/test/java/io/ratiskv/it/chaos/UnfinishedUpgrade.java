@@ -17,8 +17,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A cluster with mutual TLS in which one member still runs release 0.9.0, whose gets wait for all
- * writes. Each member leads with a slow disk, and an upgraded one is replaced.
+ * A cluster with mutual TLS in which one member still runs an earlier release. Each member leads
+ * with a slow disk, and an upgraded one is replaced.
  */
 final class UnfinishedUpgrade implements ProcessSetting {
   /** The other two members begin on different engines. */
@@ -27,6 +27,11 @@ final class UnfinishedUpgrade implements ProcessSetting {
   private static final Duration FSYNC_DELAY = Duration.ofMillis(20);
 
   private final Authority authority = Authority.create("chaos");
+  private final Release release;
+
+  UnfinishedUpgrade(Release release) {
+    this.release = release;
+  }
 
   @Override
   public Placement place(String id, Path folder) {
@@ -49,7 +54,7 @@ final class UnfinishedUpgrade implements ProcessSetting {
     }
     Placement placement =
         Placement.withTls(folder, arguments, Tls.trusting(ca).with(adminCertificate, adminKey));
-    return id.equals(OLD) ? placement.running(Release.V0_9_0) : placement;
+    return id.equals(OLD) ? placement.running(release) : placement;
   }
 
   private void certify(String role, String name, Path certificate, Path key) throws IOException {

@@ -3,6 +3,7 @@ package io.ratiskv.it.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.it.process.Release;
+import io.ratiskv.testing.BeforeRelease;
 import io.ratiskv.testing.Slow;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
@@ -20,7 +21,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
@@ -31,9 +31,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javassist.Modifier;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Uses japicmp to check that programs written against a release still compile and run. */
 @Slow
@@ -67,9 +69,20 @@ class PublicApiTest {
     return jar;
   }
 
+  @Test
+  void thePublicApiIsSourceAndBinaryCompatibleWithThePreviousRelease() throws IOException {
+    assertCompatibleWith(Release.previous());
+  }
+
+  @BeforeRelease
   @ParameterizedTest
-  @EnumSource
-  void thePublicApiIsSourceAndBinaryCompatibleWithEachRelease(Release release) throws IOException {
+  @MethodSource("io.ratiskv.it.process.Release#older")
+  void thePublicApiIsSourceAndBinaryCompatibleWithEachOlderRelease(Release release)
+      throws IOException {
+    assertCompatibleWith(release);
+  }
+
+  private static void assertCompatibleWith(Release release) throws IOException {
     JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
     options.setAccessModifier(AccessModifier.PROTECTED);
     options.getIgnoreMissingClasses().setIgnoreAllMissingClasses(true);
@@ -103,7 +116,7 @@ class PublicApiTest {
           .filter(PublicApiTest::wasVisible)
           .forEach(field -> add(broken, name + "#" + field.getName(), field));
       // A constant that a later release has can no longer be removed.
-      if (release == Collections.max(List.of(Release.values()))) {
+      if (release == Release.previous()) {
         newConstants(type).forEach(each -> broken.add(name + "#" + each + " ENUM_CONSTANT_ADDED"));
       }
       type.getConstructors().stream()

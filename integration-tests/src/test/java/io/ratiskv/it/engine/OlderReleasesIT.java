@@ -16,7 +16,7 @@ import io.ratiskv.it.engine.ReplayedDisk.Image;
 import io.ratiskv.it.process.Release;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.testing.Slow;
+import io.ratiskv.testing.BeforeRelease;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the programs of older releases together with a server on the rocksdb engine. */
-@Slow
+@BeforeRelease
 class OlderReleasesIT {
   private static final int DATA_UNUSABLE = 7;
   private static final String BALLAST = "ballast/";

@@ -11,7 +11,7 @@ import io.ratiskv.client.Tls;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.FreePorts;
-import io.ratiskv.testing.Slow;
+import io.ratiskv.testing.BeforeRelease;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Follows the operations manual through the life of a cluster. Every server is restarted after
  * every step, and no server's {@code id} setting ever changes.
  */
-@Slow
+@BeforeRelease
 class ClusterLifeIT {
   /** Stands for the address of a machine on its network. */
   private static final String HOST = "127.0.0.2";

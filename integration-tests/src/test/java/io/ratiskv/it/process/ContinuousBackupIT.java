@@ -7,6 +7,7 @@ import io.ratiskv.it.AppendLoad;
 import io.ratiskv.it.Engines;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.testing.BeforeRelease;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -72,14 +73,27 @@ class ContinuousBackupIT {
   @Test
   void aBackupFollowsAnUpgradeSurvivesKillsRestoresTheLostClusterAndRejectsItsSuccessor()
       throws Exception {
-    servers.runFrom(Release.V0_7_0.classPath());
-    servers.runAt(Release.V0_7_0.featureLevel);
-    servers.startAll();
-    servers.awaitAllUp();
+    start(Release.previous());
+    upgradeKillAndRestore();
+  }
+
+  @BeforeRelease
+  @Test
+  void aBackupRejectsServersThatAreTooOldAndBeginsDuringTheirUpgrade() throws Exception {
+    start(Release.V0_7_0);
     KvProgram.Result tooOld = KvProgram.run(backupCommand());
     assertThat(tooOld.exitCode()).isEqualTo(3);
     assertThat(tooOld.output()).contains("release 0.8.0 or later");
+    upgradeKillAndRestore();
+  }
 
+  private void start(Release release) throws IOException {
+    servers.runFrom(release.classPath());
+    servers.runAt(release.featureLevel);
+    servers.startAll();
+  }
+
+  private void upgradeKillAndRestore() throws Exception {
     servers.runFrom(KvProgram.classPath());
     servers.runAt(FeatureLevel.NEWEST);
     servers.runOn(Engines.MIXED);

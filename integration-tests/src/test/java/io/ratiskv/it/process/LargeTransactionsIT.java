@@ -17,6 +17,7 @@ import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.testing.BeforeRelease;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -48,6 +49,7 @@ class LargeTransactionsIT {
     servers.killAll();
   }
 
+  @BeforeRelease
   @Test
   void aContinuousBackupOfTheReleaseContinuesAndRestoresAcrossLevelEight() throws Exception {
     String backups = directory.resolve("continuous").toString();
@@ -92,8 +94,18 @@ class LargeTransactionsIT {
     assertThat(servers.halts).isEmpty();
   }
 
+  @BeforeRelease
   @Test
   void theLargestTransactionOnDiskReachesAMirrorAndTheBackupCommandOfTheRelease() throws Exception {
+    mirrorAndBackUpWith(RELEASE);
+  }
+
+  @Test
+  void theLargestTransactionOnDiskReachesAMirrorAndThePreviousBackupCommand() throws Exception {
+    mirrorAndBackUpWith(Release.previous());
+  }
+
+  private void mirrorAndBackUpWith(Release release) throws Exception {
     servers.start(Engines.configure(config("data"), ROCKSDB).build());
     try (KvClient kv = client();
         Mirror mirror = kv.mirror(ROWS)) {
@@ -105,7 +117,7 @@ class LargeTransactionsIT {
 
     String file = directory.resolve("backup").toString();
     Path output = directory.resolve("output");
-    Process backup = RELEASE.start(List.of("backup", file, "--endpoints", endpoint), output);
+    Process backup = release.start(List.of("backup", file, "--endpoints", endpoint), output);
     try {
       assertThat(backup.onExit()).succeedsWithin(Eventually.TIMEOUT);
       assertThat(backup.exitValue()).as(Files.readString(output)).isZero();

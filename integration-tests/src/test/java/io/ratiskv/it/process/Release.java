@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -45,6 +46,16 @@ public enum Release {
     this.featureLevel = featureLevel;
   }
 
+  /** Returns the latest release, which is the only one whose programs run in the merge gate. */
+  public static Release previous() {
+    return Collections.max(List.of(values()));
+  }
+
+  /** Returns the releases before {@link #previous}. */
+  public static Stream<Release> older() {
+    return Stream.of(values()).filter(release -> release != previous());
+  }
+
   public Path file(String name) {
     return RELEASES.resolve(version).resolve(name);
   }
@@ -60,6 +71,12 @@ public enum Release {
    * checkout without the release's commit skips the test.
    */
   private Path built() throws IOException {
+    if (this != previous() && System.getProperty("test.excluded", "").contains("before-release")) {
+      throw new IllegalStateException(
+          "a test that runs the programs of "
+              + version
+              + " must be marked @BeforeRelease, or use Release.previous()");
+    }
     String script = RELEASES.resolve("build").toString();
     try {
       String printed = Shell.run("bash", script, version, maven(), localRepository()).strip();

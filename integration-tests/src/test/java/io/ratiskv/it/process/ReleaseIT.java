@@ -3,7 +3,6 @@ package io.ratiskv.it.process;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.params.provider.EnumSource.Mode.EXCLUDE;
 
 import io.ratiskv.client.If;
 import io.ratiskv.client.KeyRange;
@@ -21,6 +20,7 @@ import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.statemachine.StorageConfig.Engine;
+import io.ratiskv.testing.BeforeRelease;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,6 +32,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,7 +41,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests this version against the data and programs of earlier releases. It opens the data of every
- * release, and runs the programs of 0.1.0 and of every release from 0.5.0 on.
+ * release, and runs the programs of the previous one. The release level adds those of 0.1.0 and of
+ * every release from 0.5.0 on.
  */
 @Slow
 @ExtendWith(ServerDiagnostics.class)
@@ -296,12 +298,24 @@ class ReleaseIT {
     assertThat(program.exitValue()).isZero();
   }
 
+  @Test
+  void noCallOfEitherVersionFailsBeforeDuringOrAfterARollingUpgrade() throws Exception {
+    upgradeFrom(Release.previous());
+  }
+
+  static Stream<Release> olderUpgrades() {
+    return Release.older()
+        .filter(release -> release == Release.V0_1_0 || release.compareTo(Release.V0_5_0) >= 0);
+  }
+
+  @BeforeRelease
   @ParameterizedTest
-  @EnumSource(
-      mode = EXCLUDE,
-      names = {"V0_2_0", "V0_3_0", "V0_4_0"})
-  void noCallOfEitherVersionFailsBeforeDuringOrAfterARollingUpgrade(Release release)
-      throws Exception {
+  @MethodSource("olderUpgrades")
+  void noCallFailsInARollingUpgradeFromAnOlderRelease(Release release) throws Exception {
+    upgradeFrom(release);
+  }
+
+  private void upgradeFrom(Release release) throws Exception {
     servers.runFrom(release.classPath());
     servers.runAt(release.featureLevel);
     servers.startAll();
@@ -357,7 +371,18 @@ class ReleaseIT {
 
   @ParameterizedTest
   @EnumSource
-  void theBackupCommandOfAnEarlierReleaseStillWorks(Engine engine) throws Exception {
+  void theBackupCommandOfThePreviousReleaseStillWorks(Engine engine) throws Exception {
+    backUpWith(Release.previous(), engine);
+  }
+
+  @BeforeRelease
+  @ParameterizedTest
+  @EnumSource
+  void theBackupCommandOfAnOlderReleaseStillWorks(Engine engine) throws Exception {
+    backUpWith(Release.V0_6_0, engine);
+  }
+
+  private void backUpWith(Release release, Engine engine) throws Exception {
     Member self = member("n1");
     String endpoint = self.client().toString();
     ServerConfig.Builder config =
@@ -368,8 +393,7 @@ class ReleaseIT {
       Path output = folder.resolve("output");
       String file = folder.resolve("backup").toString();
 
-      Process backup =
-          Release.V0_6_0.start(List.of("backup", file, "--endpoints", endpoint), output);
+      Process backup = release.start(List.of("backup", file, "--endpoints", endpoint), output);
 
       assertThat(backup.waitFor(Eventually.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
       assertThat(backup.exitValue()).as(Files.readString(output)).isZero();

@@ -22,6 +22,7 @@ import io.ratiskv.it.security.CallKind.Caller;
 import io.ratiskv.it.security.CallKind.Needs;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.testing.BeforeRelease;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -51,6 +52,9 @@ class CallMatrixIT {
   /** The timeout for calls that are expected to time out. */
   private static final Duration BRIEF = Duration.ofMillis(1500);
 
+  /** Matches the states whose names end with a version. */
+  private static final String WITH_OLDER_RELEASE = ".*[0-9]";
+
   /** The state of one server, and which calls it serves or relays in that state. */
   enum State {
     SERVING(null, Needs.values()),
@@ -58,6 +62,7 @@ class CallMatrixIT {
     RESTARTING(null, Needs.NOTHING, Needs.ANY_STATE),
     PARTITIONED(null, Needs.NOTHING, Needs.ANY_STATE, Needs.LOCAL_STATE),
     RESET(null, Needs.values()),
+    FOLLOWING_PREVIOUS(Release.previous(), Needs.values()),
     FOLLOWING_0_3_0(Release.V0_3_0, Needs.values()),
     /** A 0.2.0 leader would ignore a relayed call's original caller, so nothing is relayed. */
     FOLLOWING_0_2_0(Release.V0_2_0, Needs.NOTHING, Needs.ANY_STATE, Needs.LOCAL_STATE),
@@ -148,8 +153,19 @@ class CallMatrixIT {
   }
 
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(mode = EnumSource.Mode.MATCH_NONE, names = WITH_OLDER_RELEASE)
   void everyCallObeysEveryRuleOnEveryRoute(State tested) throws Exception {
+    checkAllRoutes(tested);
+  }
+
+  @BeforeRelease
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.MATCH_ALL, names = WITH_OLDER_RELEASE)
+  void everyCallObeysEveryRuleUnderALeaderOfAnOlderRelease(State tested) throws Exception {
+    checkAllRoutes(tested);
+  }
+
+  private void checkAllRoutes(State tested) throws Exception {
     state = tested;
     cluster =
         new MatrixCluster(
@@ -218,7 +234,7 @@ class CallMatrixIT {
       case RESTARTING -> subject = cluster.restartFollower();
       case PARTITIONED -> subject = cluster.isolateLeader();
       case RESET -> cluster.bootstrap();
-      case SERVING, FOLLOWING_0_3_0, FOLLOWING_0_2_0 -> {}
+      case SERVING, FOLLOWING_PREVIOUS, FOLLOWING_0_3_0, FOLLOWING_0_2_0 -> {}
     }
   }
 

@@ -7,8 +7,8 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
 /**
- * Marks a test that is in neither test level, because it depends on chance or runs for as long as
- * the developer asks. {@code -DexcludedGroups=} allows it to run.
+ * Marks a test that is in no test level, because it depends on chance or runs for as long as the
+ * developer asks. {@code -DexcludedGroups=} allows it to run.
  */
 @Tag("on-request")
 @Retention(RetentionPolicy.RUNTIME)
