@@ -25,6 +25,12 @@ class RaftSafetyIT {
   /** How much longer a slow machine may take to reach the common states. */
   private static final int EXTRA_SECONDS = 120;
 
+  /** This seed founds a cluster of three, and the next one a cluster of five. */
+  private static final long DEFAULT_SEED = 5;
+
+  /** The seeds that run however slow the machine is. */
+  private static final int MIN_SEEDS = 2;
+
   private final Trace trace = new Trace();
 
   @TempDir Path directory;
@@ -40,10 +46,12 @@ class RaftSafetyIT {
     List<String> violations = new ArrayList<>();
     long startNanos = System.nanoTime();
     long seconds = 0;
+    long first = Long.getLong("seed", DEFAULT_SEED);
     try (Probes probes = new Probes()) {
-      for (long seed = Long.getLong("seed", 1);
+      for (long seed = first;
           violations.size() < maxViolations
-              && seconds < limit + (unreached().isEmpty() ? 0 : EXTRA_SECONDS);
+              && (seed < first + MIN_SEEDS
+                  || seconds < limit + (unreached().isEmpty() ? 0 : EXTRA_SECONDS));
           seed++) {
         Path data = directory.resolve("seed-" + seed);
         Exploration.run(seed, ROUND, data, probes, trace);
@@ -55,7 +63,7 @@ class RaftSafetyIT {
           DurableFiles.deleteTree(data);
         } else {
           violation.printStackTrace(System.out);
-          violations.add(round + violation.getMessage());
+          violations.add(round + violation.getMessage() + "\ndata in " + data);
         }
       }
     }
