@@ -15,6 +15,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,6 +31,8 @@ import org.slf4j.LoggerFactory;
 public final class QuietRun {
   private static final Logger LOG = LoggerFactory.getLogger(QuietRun.class);
   private static final Path MEMORY = Path.of("/dev/shm");
+  private static final Pattern SEGMENT =
+      Pattern.compile("log_(?:inprogress_)?([0-9]+)(?:-[0-9]+)?");
 
   /** The heap of a server without a log, with a full watch history. */
   private static final long SERVER_BYTES = 16 << 20;
@@ -68,6 +73,11 @@ public final class QuietRun {
         servers.all().forEach(server -> LOG.warn("{}: {}", server, server.lastOutput()));
         throw e;
       }
+    } catch (RuntimeException | AssertionError e) {
+      Path kept = Files.createDirectories(Path.of("target", "chaos")).resolve(folder.getFileName());
+      KvProcesses.copy(folder, kept);
+      LOG.warn("data and output in {}", kept.toAbsolutePath());
+      throw e;
     } finally {
       KvProcesses.delete(folder);
     }
@@ -96,12 +106,32 @@ public final class QuietRun {
     }
     servers.awaitEqualDigests();
     servers.all().forEach(ServerProcess::kill);
+    for (ServerProcess server : servers.all()) {
+      assertCompacted(server);
+    }
     startAll();
     try (KvClient kv = servers.client().build()) {
       load.verify(kv);
     }
     servers.awaitEqualDigests();
     assertThat(servers.unexpectedEnds()).isEmpty();
+  }
+
+  /** A short run without any compaction would stay within the margins of {@link #assertLevel}. */
+  private void assertCompacted(ServerProcess server) throws IOException {
+    try (Stream<Path> files = Files.walk(server.data())) {
+      long start =
+          files
+              .map(file -> SEGMENT.matcher(file.getFileName().toString()))
+              .filter(Matcher::matches)
+              .mapToLong(name -> Long.parseLong(name.group(1)))
+              .min()
+              .orElseThrow();
+      LOG.warn("the log of {} has the entries from {} to {}", server.id(), start, index);
+      assertThat(start)
+          .as("the first index in the log of %s", server.id())
+          .isGreaterThan(entries / 6);
+    }
   }
 
   /** The margins allow for samples at different points between two snapshots. */
