@@ -20,7 +20,6 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
     <test.forks>4</test.forks>
-    <test.forks.full>3</test.forks.full>
   </properties>
 
   <dependencies>

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.testing.BeforeRelease;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -85,6 +86,7 @@ class MavenRepositoryIT {
         .contains("views/contact 1\nviews/home 3\nviews/news 1\n");
   }
 
+  @BeforeRelease
   @Test
   void theSpringExampleBuildsAndRunsInTheUnpackedArchive() throws Exception {
     assumeThat(Programs.isOnPath("curl")).as("curl").isTrue();

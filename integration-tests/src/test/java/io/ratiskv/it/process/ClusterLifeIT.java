@@ -1,21 +1,15 @@
 package io.ratiskv.it.process;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
-import io.ratiskv.cli.InProcessKv;
-import io.ratiskv.cli.console.Shell;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.Tls;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.testing.BeforeRelease;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -98,7 +92,8 @@ class ClusterLifeIT {
     restartAll();
 
     remove(third, third.id());
-    assertThat(run("member", "remove", "n2").output()).contains("may have rejoined as n2-3");
+    assertThat(KvProgram.runInProcess(operator, "member", "remove", "n2").output())
+        .contains("may have rejoined as n2-3");
     restartAll();
     remove(second, "n2-3");
     serversSetting = members();
@@ -224,26 +219,8 @@ class ClusterLifeIT {
 
   /** Runs a command that must succeed, and returns its standard output. */
   private String kv(String... arguments) {
-    KvProgram.Result result = run(arguments);
+    KvProgram.Result result = KvProgram.runInProcess(operator, arguments);
     assertThat(result.exitCode()).as("kv %s: %s", List.of(arguments), result.output()).isZero();
     return result.output();
-  }
-
-  /** Runs a command in this JVM. The output includes standard error only after a failure. */
-  private KvProgram.Result run(String... arguments) {
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    ByteArrayOutputStream err = new ByteArrayOutputStream();
-    Shell shell =
-        new Shell(
-            InputStream.nullInputStream(),
-            new PrintStream(out, true, UTF_8),
-            new PrintStream(err, true, UTF_8),
-            operator,
-            false,
-            false,
-            "kv");
-    int exitCode = InProcessKv.run(shell, arguments);
-    return new KvProgram.Result(
-        exitCode, out.toString(UTF_8) + (exitCode == 0 ? "" : err.toString(UTF_8)));
   }
 }

@@ -1,13 +1,21 @@
 package io.ratiskv.it.process;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ratiskv.cli.InProcessKv;
+import io.ratiskv.cli.console.Shell;
 import io.ratiskv.protocol.FeatureLevel;
+import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
@@ -75,6 +83,23 @@ final class KvProgram {
     } finally {
       Files.delete(output);
     }
+  }
+
+  /** Runs {@code kv} in this JVM. The output includes standard error only after a failure. */
+  static Result runInProcess(Map<String, String> environment, String... arguments) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+    Shell shell =
+        new Shell(
+            InputStream.nullInputStream(),
+            new PrintStream(out, true, UTF_8),
+            new PrintStream(err, true, UTF_8),
+            environment,
+            false,
+            false,
+            "kv");
+    int exitCode = InProcessKv.run(shell, arguments);
+    return new Result(exitCode, out.toString(UTF_8) + (exitCode == 0 ? "" : err.toString(UTF_8)));
   }
 
   /** Starts {@code kv}, with both output streams in {@code output}. */

@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -162,7 +163,7 @@ class LargeTransactionsIT {
   }
 
   private static List<String> run(String... arguments) throws IOException {
-    KvProgram.Result result = KvProgram.run(arguments);
+    KvProgram.Result result = KvProgram.runInProcess(Map.of(), arguments);
     assertThat(result.exitCode()).as(result.output()).isZero();
     return result.output().lines().toList();
   }

@@ -1,10 +1,10 @@
 package io.ratiskv.it.process;
 
-import io.ratiskv.testing.Slow;
+import io.ratiskv.testing.BeforeRelease;
 import org.junit.jupiter.api.Test;
 
 /** The short form of the quiet run of {@code SoakIT}. Tiny heaps make the servers age faster. */
-@Slow
+@BeforeRelease
 class OldAgeIT {
   @Test
   void serversOutliveMoreSingleWritesThanTheirHeapsCouldHold() throws Exception {

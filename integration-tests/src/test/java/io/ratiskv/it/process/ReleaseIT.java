@@ -27,6 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -273,7 +274,7 @@ class ReleaseIT {
 
   /** Runs today's {@code kv}, checks that it succeeds, and returns its output. */
   private static List<String> run(String... arguments) throws IOException {
-    KvProgram.Result result = KvProgram.run(arguments);
+    KvProgram.Result result = KvProgram.runInProcess(Map.of(), arguments);
     assertThat(result.exitCode()).as(result.output()).isZero();
     return result.output().lines().toList();
   }
