@@ -25,6 +25,7 @@ import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -99,7 +100,9 @@ class ReleaseIT {
     release.copyData(recording, folder.resolve(copy));
     Member self = member("n1");
     ServerConfig.Builder config =
-        ServerConfig.builder(Release.CLUSTER, "n1", List.of(self), folder.resolve(copy));
+        ServerConfig.builder(Release.CLUSTER, "n1", List.of(self), folder.resolve(copy))
+            // Each start waits for an election.
+            .electionTimeout(Duration.ofMillis(200));
     for (int round = 0; round < engines.length; round++) {
       KvServer server = start(Engines.configure(config, engines[round]).build());
       try (KvClient kv = KvClient.builder().endpoints(self.client().toString()).build()) {
