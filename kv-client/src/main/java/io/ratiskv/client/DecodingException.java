@@ -3,7 +3,7 @@ package io.ratiskv.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 
 /**
  * Stored bytes do not represent an object of the type that a {@link Codec} expects.

@@ -1,6 +1,6 @@
 package io.ratiskv.client;
 
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.ratiskv.client;
 
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

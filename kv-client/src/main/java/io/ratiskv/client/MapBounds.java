@@ -1,7 +1,7 @@
 package io.ratiskv.client;
 
 import io.ratiskv.internal.ClientLog;
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import io.ratiskv.protocol.Limits;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,6 +1,6 @@
 package io.ratiskv.client;
 
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import io.ratiskv.protocol.v1.Change.AppendedTo;
 import java.util.ArrayList;
 import java.util.HashMap;

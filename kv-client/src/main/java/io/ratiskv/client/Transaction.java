@@ -1,7 +1,7 @@
 package io.ratiskv.client;
 
 import io.ratiskv.internal.ClientLog;
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.ratiskv.client;
 
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import io.ratiskv.protocol.v1.Condition;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 

@@ -13,7 +13,7 @@ import io.ratiskv.client.Lease;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.client.UnavailableException;
 import io.ratiskv.internal.ClientLog;
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

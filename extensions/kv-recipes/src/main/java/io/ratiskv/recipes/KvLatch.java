@@ -9,7 +9,7 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Transaction;
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import java.time.Duration;
 import java.util.function.Predicate;
 

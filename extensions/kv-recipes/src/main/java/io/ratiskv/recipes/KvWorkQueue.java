@@ -13,7 +13,7 @@ import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Scan;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.Tx;
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import io.ratiskv.recipes.JobClaims.Attempt;
 import io.ratiskv.recipes.JobClaims.Claim;
 import java.time.Duration;

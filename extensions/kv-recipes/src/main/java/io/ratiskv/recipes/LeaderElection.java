@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

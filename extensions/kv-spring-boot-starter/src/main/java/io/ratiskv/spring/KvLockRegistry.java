@@ -1,7 +1,7 @@
 package io.ratiskv.spring;
 
 import io.ratiskv.client.KvClient;
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import io.ratiskv.recipes.KvReentrantLock;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

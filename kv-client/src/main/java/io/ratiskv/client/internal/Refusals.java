@@ -1,6 +1,6 @@
 package io.ratiskv.client.internal;
 
-import static io.ratiskv.protocol.KeyText.quote;
+import static io.ratiskv.internal.KeyText.quote;
 
 import io.ratiskv.client.internal.Failure.Kind;
 import io.ratiskv.protocol.Limits;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ratiskv.cli.console.Printable;
 import io.ratiskv.cli.continuous.PastChange;
 import io.ratiskv.cli.continuous.Point;
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import io.ratiskv.service.monitor.Json;
 import io.ratiskv.statemachine.core.map.Expiry;
 import io.ratiskv.statemachine.core.map.Value;

@@ -1,6 +1,6 @@
 package io.ratiskv.cli.console;
 
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import java.util.HexFormat;
 
 /** Formats untrusted JSON so that a terminal shows it instead of interpreting it. */

@@ -7,7 +7,7 @@ import io.ratiskv.cli.console.Shell;
 import io.ratiskv.client.CallListener;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -9,7 +9,7 @@ import io.ratiskv.cli.console.SignalHook;
 import io.ratiskv.cli.console.StandardOutput;
 import io.ratiskv.client.CallListener;
 import io.ratiskv.client.KvClient;
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import io.ratiskv.recipes.KvLock;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;

@@ -1,6 +1,6 @@
 package io.ratiskv.cli.diagnose;
 
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import io.ratiskv.protocol.v1.ClientGroup;
 import java.util.List;
 import java.util.Locale;

@@ -2,7 +2,7 @@ package io.ratiskv.cli.transfer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import io.ratiskv.protocol.Limits;
 import java.util.Arrays;
 

@@ -3,7 +3,7 @@ package io.ratiskv.cli.transfer;
 import io.ratiskv.cli.console.Count;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.transfer.KeyStates.State;
-import io.ratiskv.protocol.KeyText;
+import io.ratiskv.internal.KeyText;
 import java.util.Arrays;
 import java.util.Set;
 

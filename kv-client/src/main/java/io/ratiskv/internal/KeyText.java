@@ -1,4 +1,4 @@
-package io.ratiskv.protocol;
+package io.ratiskv.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
