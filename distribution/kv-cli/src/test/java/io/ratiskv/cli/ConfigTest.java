@@ -306,4 +306,13 @@ class ConfigTest {
     assertThat(Run.kv("config").out())
         .containsPattern("snapshot-entries .*\\R# .*heap.*never lowered");
   }
+
+  @Test
+  void onlyTheRowsOfChangedSettingsHaveAnotherSourceThanTheDefault() {
+    assertThat(Run.kv("config", "--id", "n1").out().lines().skip(1))
+        .filteredOn(line -> !line.matches("\\S+ +default .*"))
+        .singleElement()
+        .asString()
+        .startsWith("id ");
+  }
 }

@@ -79,8 +79,8 @@ public final class ConfigCommand implements Callable<Integer> {
           } else {
             shell.out().printf(format, name, found.origin(), found.value());
             if (name.equals("snapshot-entries")) {
-              // A separate line keeps the row's columns as scripts expect them.
-              shell.out().println("# " + SNAPSHOT_ENTRIES_NOTE);
+              // With this source, a script that lists the changed settings skips the note.
+              shell.out().printf(format, "#", "default", SNAPSHOT_ENTRIES_NOTE);
             }
           }
         });
