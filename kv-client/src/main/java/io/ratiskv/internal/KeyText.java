@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
+import java.util.Arrays;
 import java.util.HexFormat;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
@@ -49,6 +50,17 @@ public final class KeyText {
       }
     }
     return shown.toString();
+  }
+
+  /** Returns the start of a key, up to a number of characters. An invalid byte counts as one. */
+  public static byte[] head(byte[] key, int maxChars) {
+    CharsetDecoder decoder = UTF_8.newDecoder();
+    ByteBuffer bytes = ByteBuffer.wrap(key);
+    CharBuffer chars = CharBuffer.allocate(maxChars);
+    while (decoder.decode(bytes, chars, true).isError() && chars.hasRemaining()) {
+      chars.put((char) bytes.get());
+    }
+    return Arrays.copyOf(key, bytes.position());
   }
 
   private static void append(StringBuilder shown, int codePoint) {

@@ -40,6 +40,15 @@ class ImportMessagesTest {
   }
 
   @Test
+  void aKeyIsShortenedByCharactersAndNeverInsideOne() {
+    String line = "{'key':'%s','valueBase64':'?'}";
+    assertThat(validate(line.formatted("\\u20ac".repeat(200)))).contains("€".repeat(200) + "\")");
+    assertThat(validate(line.formatted("\\u20ac".repeat(201)))).contains("€€\"...");
+    assertThat(etcd("'key':'" + "/".repeat(400) + "','value':'?'"))
+        .contains('"' + "\\xff".repeat(200) + "\"...");
+  }
+
+  @Test
   void aBinaryDumpIsNamedInsteadOfAdvisingAnEncoding() {
     assertThat(validate("RATISKV\0\0\1")).contains("kv restore");
     assertThat(validate("\0".repeat(16) + "\355\332\14\355")).contains("etcd snapshot");

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ratiskv.internal.KeyText;
 import io.ratiskv.protocol.Limits;
-import java.util.Arrays;
 
 /**
  * One key to import. The constructor throws a {@link BadFileException} if the store would reject
@@ -15,7 +14,7 @@ import java.util.Arrays;
  */
 @SuppressWarnings("ArrayRecordComponent") // Rows are never compared.
 record Row(long line, byte[] key, byte[] value, long ttlMillis) {
-  private static final int SHOWN_KEY_BYTES = 200;
+  private static final int SHOWN_KEY_CHARS = 200;
 
   Row {
     if (key.length == 0) {
@@ -34,7 +33,7 @@ record Row(long line, byte[] key, byte[] value, long ttlMillis) {
 
   /** Names a key in a message, on one line and without control characters. */
   static String describe(byte[] key) {
-    byte[] shown = Arrays.copyOf(key, Math.min(key.length, SHOWN_KEY_BYTES));
+    byte[] shown = KeyText.head(key, SHOWN_KEY_CHARS);
     return "key " + KeyText.quote(shown) + (shown.length < key.length ? "..." : "");
   }
 
