@@ -3,6 +3,7 @@ package io.ratiskv.redis;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.ratiskv.internal.KeyText;
 import io.ratiskv.redis.Command.Positions;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -72,6 +73,11 @@ record Call(Command command, List<byte[]> words, long bytes) {
   static String shown(byte[] word) {
     String text = new String(word, UTF_8);
     return text.length() <= SHOWN_CHARACTERS ? text : text.substring(0, SHOWN_CHARACTERS);
+  }
+
+  /** Escapes and truncates a key for use in an error message. */
+  static String shownKey(byte[] key) {
+    return KeyText.of(KeyText.head(key, SHOWN_CHARACTERS));
   }
 
   /** Returns word {@code i} in upper case, for matching an option or a subcommand. */

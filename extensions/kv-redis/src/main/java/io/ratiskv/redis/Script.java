@@ -205,7 +205,7 @@ record Script(LuaScript code, boolean mayWrite) {
         if (!declared.contains(key)) {
           throw CommandError.restriction(
               "ERR the script accesses the undeclared key '%s'; pass it in KEYS"
-                  .formatted(Call.shown(Call.bytesOf(key))));
+                  .formatted(Call.shownKey(Call.bytesOf(key))));
         }
       }
       return ScriptValues.of(body.run(keys, call), lua);

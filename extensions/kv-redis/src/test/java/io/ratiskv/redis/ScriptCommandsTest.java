@@ -204,6 +204,15 @@ class ScriptCommandsTest extends RedisPort {
   }
 
   @Test
+  void anUndeclaredBinaryKeyIsShownAsPrintableText() {
+    check(
+        """
+        > EVAL "return redis.call('GET', ARGV[1])" 0 "b\\x00\\xc8"
+        (error) ERR the script accesses the undeclared key 'b\\x00\\xc8'; pass it in KEYS
+        """);
+  }
+
+  @Test
   void pcallDoesNotCatchAnErrorThatRedisWouldNotRaise() {
     check(
         """
