@@ -185,7 +185,8 @@ final class Gaps {
     bytes += heapBytes(from, gap);
   }
 
-  private void remove(Bytes from) {
+  /** Removes the gap that starts at a row, which must exist. */
+  void remove(Bytes from) {
     bytes -= heapBytes(from, requireNonNull(gaps.remove(from)));
     if (freezable != null) {
       freezable.remove(from);

@@ -18,8 +18,8 @@ final class MergedWalk implements KeyWalk {
   private final LayerView view;
   private final boolean descending;
   private final boolean countsTombstones;
-  private final TreeHead active;
-  private final TreeHead sealed;
+  private TreeHead active;
+  private TreeHead sealed;
 
   /** The rows that the base's cursor has not reached when it is opened; null after its end. */
   private @Nullable KeyRange unread;
@@ -121,6 +121,21 @@ final class MergedWalk implements KeyWalk {
       skipped++;
     }
     return skipped;
+  }
+
+  /**
+   * Continues with a later part of the range. A cursor that has already reached that part is kept,
+   * because it may have passed many tombstones and invisible rows to get there.
+   */
+  void jumpTo(KeyRange rest) {
+    active = new TreeHead(new RadixWalk(view.active(), rest, descending));
+    sealed = new TreeHead(new RadixWalk(view.sealed(), rest, descending));
+    if (unread != null && (baseRow == null || !rest.contains(baseRow))) {
+      pause();
+      baseRow = null;
+      lastBaseRow = Bytes.EMPTY;
+      unread = rest;
+    }
   }
 
   @Override

@@ -30,14 +30,27 @@ final class ScanGaps {
   /** The number of seals that have begun. Guarded by {@code this}. */
   private long seals;
 
-  /** Starts without gaps. See {@link Gaps#split} for {@code isCostly}. */
+  /** Starts without gaps. {@code isCostly} tells whether an empty range is worth a gap. */
   ScanGaps(Predicate<KeyRange> isCostly) {
     this.isCostly = isCostly;
   }
 
-  /** Splits the gap around a new row. */
+  /**
+   * Splits the gap around a new row. Keeps only costly parts, because each slows the puts into it.
+   */
   void split(Bytes row) {
-    current.split(row, isCostly);
+    KeyRange gap = current.around(row);
+    if (gap != null) {
+      current.remove(gap.from());
+      keepIfCostly(new KeyRange(gap.from(), row));
+      keepIfCostly(new KeyRange(row.successor(), gap.end()));
+    }
+  }
+
+  private void keepIfCostly(KeyRange rows) {
+    if (isCostly.test(rows)) {
+      current.add(rows.from(), rows.end());
+    }
   }
 
   /** Ignores the reports of all existing views, because their new rows leave the active tree. */

@@ -8,20 +8,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Iterates over a frozen view in either direction, and uses and extends its {@link ScanGaps}. A
- * jump needs a new cursor of the database, so the walk looks for a gap only once it is inside a run
- * of tombstones.
+ * jump may need a new cursor of the database, so the walk looks for a gap only once it is inside a
+ * run of tombstones.
  */
 final class ScanWalk implements KeyWalk {
   /** Passing this many tombstones in the trees costs about as much as a jump. */
   static final int TOMBSTONES_PER_JUMP = 16;
 
-  private final LayerView view;
   private final ScanGaps.View gaps;
   private final KeyRange rows;
   private final boolean descending;
-
-  /** The walk since the last jump. */
-  private MergedWalk walk;
+  private final MergedWalk walk;
 
   /** The last row that was found; null before the first. */
   private @Nullable Bytes last;
@@ -31,7 +28,6 @@ final class ScanWalk implements KeyWalk {
 
   /** Starts a walk over a range with both bounds, without reading from disk. */
   ScanWalk(LayerView view, ScanGaps.View gaps, KeyRange rows, boolean descending) {
-    this.view = view;
     this.gaps = gaps;
     this.rows = rows;
     this.descending = descending;
@@ -72,10 +68,7 @@ final class ScanWalk implements KeyWalk {
   private void jumpOver(KeyRange gap) {
     KeyRange rest =
         descending ? new KeyRange(rows.from(), gap.from()) : new KeyRange(gap.end(), rows.end());
-    // The old walk may hold the last reference to the base, so it is closed afterwards.
-    MergedWalk old = walk;
-    walk = new MergedWalk(view, rest, descending, false);
-    old.close();
+    walk.jumpTo(rest);
   }
 
   @Override

@@ -95,6 +95,45 @@ class ScanGapsTest {
     assertThat(cheapScan(layers.freeze(), KeyRange.ALL, false)).containsExactly(key(1_000));
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void jumpsDoNotMakeTheDatabasePassItsOwnTombstonesAgain(boolean descending) {
+    delete(1, KEYS - 1);
+    finishSeal(layers.seal());
+    put(1, KEYS - 1);
+    RadixNode sealed = layers.seal();
+    for (int first = 0; first < KEYS; first += 100) {
+      delete(first + 1, first + 99);
+    }
+    FrozenValues view = layers.freeze();
+    finishSeal(sealed);
+    scanAll(view);
+    database.passedTombstones = 0;
+
+    assertThat(scan(view, KeyRange.ALL, descending, KEYS))
+        .containsExactlyInAnyOrderElementsOf(keys);
+    assertThat(database.passedTombstones).isLessThan(KEYS);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {10, -10})
+  void aRunOfPutsLeavesNoGapsWithoutTombstones(int step) {
+    Bytes tombstones = key(step > 0 ? 0 : KEYS - 1);
+    ScanGaps gaps = new ScanGaps(rows -> rows.contains(tombstones));
+    gaps.freeze(LayerView.NO_CHANGES).add(new KeyRange(key(0), key(KEYS)));
+    assertThat(gaps.freeze(LayerView.NO_CHANGES).around(key(1_000))).isNotNull();
+
+    for (int i = 0; i < 10; i++) {
+      gaps.split(key(1_000 + i * step));
+    }
+
+    ScanGaps.View view = gaps.freeze(LayerView.NO_CHANGES);
+    assertThat(view.around(tombstones)).isNotNull();
+    for (int i = 0; i < 10; i++) {
+      assertThat(view.around(key(1_000 + i * step + step / 2))).isNull();
+    }
+  }
+
   @Test
   void viewsOfAnyAgeFindExactlyTheirKeysAmongRandomWritesAndSeals() {
     record Expected(FrozenValues view, NavigableSet<Bytes> keys) {}
