@@ -65,6 +65,8 @@ final class CompactionErrors {
   private Optional<String> writeError() {
     try (WriteBatch nothing = new WriteBatch();
         WriteOptions options = new WriteOptions()) {
+      // Waits for RocksDB's mutex, under which it first counts an error and then stops the writes.
+      var unused = db.getLongProperty("rocksdb.background-errors");
       db.write(options.setDisableWAL(true).setNoSlowdown(true), nothing);
       return Optional.empty();
     } catch (RocksDBException e) {

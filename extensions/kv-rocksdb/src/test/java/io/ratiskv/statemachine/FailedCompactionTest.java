@@ -59,10 +59,12 @@ class FailedCompactionTest {
     putAndSeal(24);
     // Leaves no small file whose partial compaction would end the rejections by chance.
     database.compact();
+    awaitDeletedFiles();
     leaveFree(12);
     SpaceReclaimer reclaimer = reclaimer(() -> new DiskSpace(free(), CAPACITY, directory.bytes()));
     assertThatThrownBy(database::compact).hasMessageContaining("No space left");
     assertThat(database.pollCompactionFailure()).contains("No space left on device");
+    awaitDeletedFiles();
     for (int i = 1; i < 24; i++) {
       client.delete("k" + i);
     }
@@ -115,6 +117,13 @@ class FailedCompactionTest {
     database.setAutomaticCompaction(true);
     await().until(() -> nextFailure().contains("too large"));
     leaveFree(22);
+    // A new reclaimer expects this, as it is after a database has been opened.
+    database.setAutomaticCompaction(false);
+  }
+
+  /** A compaction can return before RocksDB has deleted its input, or its incomplete output. */
+  private void awaitDeletedFiles() {
+    await().until(() -> database.temporaryBytes() == 0);
   }
 
   private String nextFailure() {
