@@ -88,7 +88,7 @@
     <test.releases.phase>none</test.releases.phase>
     <!-- A test that hangs fails after six minutes with a thread dump; a module's tests fail after this time. -->
     <test.timeout.mode>enabled</test.timeout.mode>
-    <test.timeout.seconds>2400</test.timeout.seconds>
+    <test.timeout.seconds>3600</test.timeout.seconds>
 
     <!-- Versions, sorted by name. Some modules pin further libraries, and those that use Spring Boot override a few. -->
     <archunit.version>1.5.0</archunit.version>

@@ -5,12 +5,15 @@ import io.ratiskv.testing.Slow;
 import io.ratiskv.testing.TestSeed;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Short runs of random faults; see {@code SoakIT} for long ones. */
 @Slow
+@Timeout(value = ChaosRun.TIMEOUT_MINUTES, unit = TimeUnit.MINUTES)
 class ChaosIT {
   private static final Logger LOG = LoggerFactory.getLogger(ChaosIT.class);
 

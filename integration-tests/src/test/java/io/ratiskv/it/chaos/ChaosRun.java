@@ -29,6 +29,9 @@ import org.slf4j.LoggerFactory;
  * thread interleaving.
  */
 final class ChaosRun {
+  /** Twice the default timeout of a test, because a run may be repeated. */
+  static final int TIMEOUT_MINUTES = 12;
+
   private static final Logger LOG = LoggerFactory.getLogger(ChaosRun.class);
 
   /** The lowest throughput, in calls per second, that yields enough operations to check. */

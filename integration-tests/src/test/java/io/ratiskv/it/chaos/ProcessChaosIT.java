@@ -8,7 +8,9 @@ import io.ratiskv.testing.Slow;
 import io.ratiskv.testing.TestSeed;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,6 +19,7 @@ import org.slf4j.LoggerFactory;
  * full disks and clock jumps.
  */
 @Slow
+@Timeout(value = ChaosRun.TIMEOUT_MINUTES, unit = TimeUnit.MINUTES)
 class ProcessChaosIT {
   private static final Logger LOG = LoggerFactory.getLogger(ProcessChaosIT.class);
 
