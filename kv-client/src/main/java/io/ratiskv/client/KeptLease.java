@@ -237,7 +237,8 @@ final class KeptLease implements Lease, Releasable<Transaction> {
 
   @Override
   public void releaseBy(Transaction transaction) {
-    awaitRelease(calls.writes().commit(transaction), Duration.ofNanos(Long.MAX_VALUE));
+    KvFuture<?> call = calls.writes().commit(transaction, /* mayBeRetried= */ false);
+    awaitRelease(call, Duration.ofNanos(Long.MAX_VALUE));
   }
 
   @Override

@@ -105,6 +105,16 @@ final class WriteCalls {
   }
 
   KvFuture<TransactionResult> commit(io.ratiskv.client.Transaction transaction) {
+    return commit(transaction, /* mayBeRetried= */ true);
+  }
+
+  /**
+   * Commits a transaction.
+   *
+   * @param mayBeRetried whether a failed comparison is a loss for {@link RecentConflicts}
+   */
+  KvFuture<TransactionResult> commit(
+      io.ratiskv.client.Transaction transaction, boolean mayBeRetried) {
     Transaction parts = transaction.parts();
     List<Operation.Kind> then = kinds(parts.getThenList());
     List<Operation.Kind> otherwise = kinds(parts.getOtherwiseList());
@@ -114,9 +124,7 @@ final class WriteCalls {
     PendingWrite call = write.call;
     PlainReads plainReads = calls.plainReads();
     leases.forEach(step -> step.submitting(call));
-    return submit(
-        Kind.TRANSACTION,
-        write,
+    Function<BatchResponse, TransactionResult> decoder =
         response -> {
           int i = call.position();
           boolean applied = response.isApplied(i);
@@ -139,7 +147,10 @@ final class WriteCalls {
                 plainReads);
           }
           return outcome;
-        });
+        };
+    return mayBeRetried
+        ? submit(Kind.TRANSACTION, write, decoder)
+        : send(Kind.TRANSACTION, write, decoder);
   }
 
   /** Records what the executed branch of a plain commit has read. */

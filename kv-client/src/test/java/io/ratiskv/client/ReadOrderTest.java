@@ -245,6 +245,18 @@ class ReadOrderTest {
     assertThat(answerRead().getMayOvertake()).isTrue();
   }
 
+  @Test
+  void aReleaseThatFindsItsClaimRemovedDelaysNoRead() {
+    KeptLease lease = lease();
+    Transaction check = new Transaction().when("claim", If.version(3));
+    var release =
+        CompletableFuture.runAsync(() -> lease.releaseBy(check), task -> new Thread(task).start());
+    lose(stream.takeBatch());
+    release.join();
+
+    assertThat(orderOfCount(kv.async())).isEqualTo(Order.AFTER_ACKNOWLEDGED_WRITES);
+  }
+
   private Order orderOfCount(AsyncKvClient client) {
     client.count(KeyRange.all());
     return transport.nextScan().take().getOrder();
