@@ -309,7 +309,8 @@ public final class KvClient implements AutoCloseable {
    * Streams entries from a consistent snapshot, regardless of the size of the range or the duration
    * of the scan. The snapshot includes every write that was acknowledged to any client before the
    * call. With a leader of release 0.11.0 or later, it also includes the same pending writes of
-   * this client as a get.
+   * this client as a get. It may include any write up to the arrival of the first entry, even one
+   * that this thread makes after the call.
    *
    * <p>Entries are fetched as the stream is consumed, so memory use is bounded. Close the stream:
    *
