@@ -19,7 +19,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A <em>loss</em> is a conflict that the application has to retry, which it may do on any thread
  * and with any kind of read. A key is merely <em>contended</em> if the leader reports it so, or if
- * the library retries the conflict itself. That affects only gets.
+ * the library retries the conflict itself. That affects only gets. A key is <em>taken</em> if a
+ * write expected it to be absent. That affects only scans, with which a loop finds the next free
+ * key.
  *
  * <p>Thread-safe. Correctness never depends on this class, so keys may share a slot.
  */
@@ -30,12 +32,15 @@ final class RecentConflicts {
   private record Conflict(ByteString key, long nanos) {}
 
   private final AtomicReferenceArray<@Nullable Conflict> slots = new AtomicReferenceArray<>(SLOTS);
+  private final AtomicReferenceArray<@Nullable Conflict> taken = new AtomicReferenceArray<>(SLOTS);
   private final LongSupplier nanoTime;
   private volatile long lastLossNanos;
+  private volatile long lastTakenNanos;
 
   RecentConflicts(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
     this.lastLossNanos = nanoTime.getAsLong() - MEMORY_NANOS;
+    this.lastTakenNanos = lastLossNanos;
   }
 
   /** Returns the key if a condition expects what a read has found there; otherwise it is empty. */
@@ -46,6 +51,18 @@ final class RecentConflicts {
           condition.getNumber() == 0 ? ByteString.EMPTY : condition.getKey();
       default -> ByteString.EMPTY;
     };
+  }
+
+  /** Records the failed condition of a write that the application may retry. */
+  void addFailed(Condition condition) {
+    ByteString key = condition.getKey();
+    if (!comparedKey(condition).isEmpty()) {
+      addLoss(key);
+    } else if (condition.getKind() == Condition.Kind.VERSION_IS) {
+      long now = nanoTime.getAsLong();
+      taken.set(Math.floorMod(key.hashCode(), SLOTS), new Conflict(key, now));
+      lastTakenNanos = now;
+    }
   }
 
   /** Records a lost compare-and-set. */
@@ -85,10 +102,15 @@ final class RecentConflicts {
 
   /** Returns the order of a scan, a count or a new read view. */
   ReadOrder orderOf(ScanRequest scan, ReadOrder usual) {
+    if (usual != ReadOrder.AFTER_CONTINUED_WRITES) {
+      return usual;
+    }
+    if (scan.hasOpenView()) {
+      return orderOfBegin(usual);
+    }
     boolean mayBeRetry =
-        usual == ReadOrder.AFTER_CONTINUED_WRITES
-            && isRecent(lastLossNanos)
-            && (scan.hasOpenView() || includeAny(new KeyRange(scan.getFrom(), scan.getEnd())));
+        (isRecent(lastLossNanos) && coversAny(scan, slots))
+            || (isRecent(lastTakenNanos) && coversAny(scan, taken));
     return mayBeRetry ? ReadOrder.AFTER_ALL_WRITES : usual;
   }
 
@@ -107,9 +129,10 @@ final class RecentConflicts {
     return false;
   }
 
-  private boolean includeAny(KeyRange range) {
+  private boolean coversAny(ScanRequest scan, AtomicReferenceArray<@Nullable Conflict> conflicts) {
+    KeyRange range = new KeyRange(scan.getFrom(), scan.getEnd());
     for (int i = 0; i < SLOTS; i++) {
-      Conflict last = slots.get(i);
+      Conflict last = conflicts.get(i);
       if (last != null && range.contains(last.key) && isRecent(last.nanos)) {
         return true;
       }

@@ -300,14 +300,15 @@ final class WriteCalls {
   private <R> Function<BatchResponse, R> recordingLoss(
       Write write, Function<BatchResponse, R> decoder) {
     PendingWrite call = write.call;
-    // The conditions themselves would keep a second copy of their values.
-    List<ByteString> keys = write.conditions.stream().map(RecentConflicts::comparedKey).toList();
+    // The whole conditions would keep a second copy of their values.
+    List<Condition> conditions =
+        write.conditions.stream()
+            .map(each -> each.getValue().isEmpty() ? each : each.toBuilder().clearValue().build())
+            .toList();
     return response -> {
       int failed = response.transaction(call.position()).getFailed();
-      if (!response.isApplied(call.position())
-          && failed < keys.size()
-          && !keys.get(failed).isEmpty()) {
-        calls.conflicts().addLoss(keys.get(failed));
+      if (!response.isApplied(call.position()) && failed < conditions.size()) {
+        calls.conflicts().addFailed(conditions.get(failed));
       }
       return decoder.apply(response);
     };

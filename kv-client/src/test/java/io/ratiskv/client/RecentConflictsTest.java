@@ -37,6 +37,16 @@ class RecentConflictsTest {
   }
 
   @Test
+  void aKeyThatWasExpectedToBeAbsentDelaysOnlyTheScansOfItsRangeForOneSecond() {
+    conflicts.addFailed(If.absent().of(KEY));
+    now += RecentConflicts.MEMORY_NANOS - 1;
+    assertThat(waitingReads()).containsOnly("scan");
+
+    now++;
+    assertThat(waitingReads()).isEmpty();
+  }
+
+  @Test
   void aConflictOfBeginRevivesNoEarlierKey() {
     conflicts.addLoss(KEY);
     now += RecentConflicts.MEMORY_NANOS;
