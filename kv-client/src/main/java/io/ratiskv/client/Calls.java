@@ -228,6 +228,24 @@ final class Calls {
     return scan(scan.request(), timeoutNanos);
   }
 
+  /**
+   * Starts a scan for a caller that may block. If it follows pending writes, this waits for its
+   * first reply, because the caller's next write would otherwise overtake it. Errors and interrupts
+   * are left to {@link #next}.
+   */
+  ScanCall blockingScan(Scan scan) {
+    ScanCall call = scan(scan);
+    if (call.isBehindWrites()) {
+      engine.beforeWait();
+      try {
+        call.awaitReply();
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+    return call;
+  }
+
   /** Starts a scan, a count, or a request of a read view. */
   ScanCall scan(ScanRequest request, long nanos) {
     ReadOrder order = conflicts().orderOf(request, readOrder);

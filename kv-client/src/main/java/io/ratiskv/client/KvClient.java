@@ -309,8 +309,8 @@ public final class KvClient implements AutoCloseable {
    * Streams entries from a consistent snapshot, regardless of the size of the range or the duration
    * of the scan. The snapshot includes every write that was acknowledged to any client before the
    * call. With a leader of release 0.11.0 or later, it also includes the same pending writes of
-   * this client as a get. It may include any write up to the arrival of the first entry, even one
-   * that this thread makes after the call.
+   * this client as a get, and this method waits for them. The snapshot may include any write up to
+   * the arrival of the first entry, even one that this thread makes after the call.
    *
    * <p>Entries are fetched as the stream is consumed, so memory use is bounded. Close the stream:
    *
@@ -330,8 +330,8 @@ public final class KvClient implements AutoCloseable {
   }
 
   Stream<Entry> scan(Scan scan, PlainReads plainReads) {
-    ScanCall call = calls.scan(scan);
-    // Seed the stream with an empty reply, so that nothing blocks until the stream is consumed.
+    ScanCall call = calls.blockingScan(scan);
+    // Seed the stream with an empty reply, so that creating it neither blocks nor fails.
     Iterator<Entry> entries =
         Stream.iterate(ScanReply.getDefaultInstance(), Objects::nonNull, last -> Calls.next(call))
             .flatMap(reply -> reply.getEntriesList().stream())
@@ -351,7 +351,7 @@ public final class KvClient implements AutoCloseable {
 
   /** Counts the keys in a consistent snapshot of a range, without transferring them. */
   public long count(KeyRange range) {
-    ScanCall call = calls.scan(Scan.of(range).countOnly());
+    ScanCall call = calls.blockingScan(Scan.of(range).countOnly());
     long count = 0;
     for (ScanReply reply = Calls.next(call); reply != null; reply = Calls.next(call)) {
       count = reply.getCount();

@@ -5,12 +5,14 @@ import static io.ratiskv.client.Messages.applied;
 import static io.ratiskv.client.Messages.found;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.client.internal.engine.ReadOrder;
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.BatchResult;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Read;
+import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest.Order;
 import io.ratiskv.protocol.v1.TransactionResult;
 import java.time.Duration;
@@ -170,6 +172,23 @@ class ReadOrderTest {
     kv.async().put("k", "later");
 
     assertScanStartsAfter(queued, next);
+  }
+
+  @Test
+  void aThreadCannotWriteAheadOfItsOwnScanThatWaitsForAnEarlierWrite() throws InterruptedException {
+    kv.async().put("k", "v");
+    Batch earlier = stream.takeBatch();
+    Thread caller = new Thread(() -> kv.scan(KeyRange.all()).close());
+    caller.start();
+    await().until(() -> !caller.isAlive() || caller.getState() == Thread.State.WAITING);
+
+    stream.reply(applied(earlier, 20));
+    var scan = transport.nextScan();
+    scan.take();
+    assertThat(caller.isAlive()).isTrue();
+    scan.reply(ScanReply.newBuilder().setDone(true).build());
+
+    caller.join();
   }
 
   @Test

@@ -33,6 +33,7 @@ final class HeldScans {
     if (to != null && to.isReady() && isDue(afterTicket, to)) {
       scan.release(atLeader(order, to));
     } else {
+      scan.setBehindWrites(!writes.areAnsweredUpTo(afterTicket));
       held.add(new Held(scan, order, afterTicket));
     }
   }

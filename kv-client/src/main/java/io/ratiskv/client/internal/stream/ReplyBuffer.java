@@ -142,10 +142,15 @@ public abstract class ReplyBuffer<A extends MessageLite> {
 
   /** Waits for the next reply. Returns null if the call has completed or failed. */
   public final @Nullable A take() throws InterruptedException {
+    awaitReply();
+    return poll();
+  }
+
+  /** Waits until a reply is buffered, or the call has completed or failed. */
+  public final void awaitReply() throws InterruptedException {
     for (CountDownLatch change = nextChange(); change != null; change = nextChange()) {
       change.await();
     }
-    return poll();
   }
 
   /** Like {@link #take()}, but also returns null after this time. */

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 public final class ScanCall extends StreamCall<ScanReply> {
   private volatile ScanRequest request;
   private volatile boolean isHeld;
+  private volatile boolean isBehindWrites;
   private final long createdNanos = System.nanoTime();
 
   /** Whether the first reply was partial. Guarded by {@code this}, as are the fields below. */
@@ -46,6 +47,15 @@ public final class ScanCall extends StreamCall<ScanReply> {
   /** Keeps a new call from starting until it is {@linkplain #release released}. */
   public void hold() {
     isHeld = true;
+  }
+
+  /** Records whether the call is held for writes of its client, and not only for a connection. */
+  public void setBehindWrites(boolean isBehind) {
+    isBehindWrites = isBehind;
+  }
+
+  public boolean isBehindWrites() {
+    return isBehindWrites;
   }
 
   /** Lets {@link #beginIfDue} start the call, in this order. Call it once. Takes no lock. */
