@@ -2,6 +2,7 @@
 """Measures the rocksdb engine under a memory cap. README.md describes the scenarios."""
 
 import argparse
+import os
 import shutil
 import signal
 import statistics
@@ -252,6 +253,7 @@ def background():
                     run.cluster.delay_fsyncs(args.fsync_delay)
                 run.cluster.start_with(keys, VALUE_BYTES)
                 run.cluster.ask(run.load)
+            os.sync()
             time.sleep(args.warm)
             for run in runs:
                 run.cluster.ask("stop")
