@@ -17,26 +17,34 @@ import io.ratiskv.statemachine.core.disk.DiskState;
 import java.io.IOException;
 import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a scan over many recently deleted keys does not occupy the thread of all scans. */
 class ScanTurnsTest {
+  private static final int KEYS = 2 * ScanPages.DELETED_KEYS_PER_TURN + 10;
+
   private final DiskState disk = new PointDatabase().emptyState();
   private final KvState state = disk.loaded().state();
   private long index;
 
   ScanTurnsTest() throws IOException {}
 
-  @Test
-  void aReplyIsBuiltInSeveralTurnsAndLosesNoEntry() {
+  /** Each scan needs a new state, because later scans skip the deletions that it has passed. */
+  @BeforeEach
+  void deleteAllButTheFirstAndTheLastKey() {
     apply(
         Command.newBuilder()
             .setOpen(OpenSession.newBuilder().setNonce(ByteString.copyFrom(new byte[16]))));
-    int keys = 2 * ScanPages.DELETED_KEYS_PER_TURN + 10;
-    write(Operation.Kind.PUT, 0, keys);
+    write(Operation.Kind.PUT, 0, KEYS);
     var unused = disk.seal(1, index);
-    write(Operation.Kind.DELETE, 1, keys - 1);
+    write(Operation.Kind.DELETE, 1, KEYS - 1);
+  }
 
+  @Test
+  void aReplyIsBuiltInSeveralTurnsAndLosesNoEntry() {
     try (ScanPages pages = new ScanPages(ScanRequest.getDefaultInstance(), state)) {
       assertThat(pages.tryNext()).isNull();
       assertThat(pages.tryNext()).isNull();
@@ -46,22 +54,24 @@ class ScanTurnsTest {
       assertThat(reply.getVersion()).isEqualTo(state.version());
       assertThat(reply.getEntriesList())
           .map(entry -> entry.getKey())
-          .containsExactly(key(0), key(keys - 1));
+          .containsExactly(key(0), key(KEYS - 1));
     }
+  }
 
-    for (int count : new int[] {2, 3}) {
-      Condition all =
-          Condition.newBuilder()
-              .setKind(Condition.Kind.RANGE_UNCHANGED)
-              .setCount(count)
-              .setNumber(state.version())
-              .build();
-      try (ScanPages pages =
-          new ScanPages(ScanRequest.newBuilder().setLimit(1).build(), List.of(all), state, 0)) {
-        assertThat(pages.tryNext()).as("conditions take turns too").isNull();
-        assertThat(pages.tryNext()).isNull();
-        assertThat(pages.tryNext().getConditionFailed()).isEqualTo(count == 3);
-      }
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  void aRangeConditionIsCheckedInSeveralTurns(int count) {
+    Condition all =
+        Condition.newBuilder()
+            .setKind(Condition.Kind.RANGE_UNCHANGED)
+            .setCount(count)
+            .setNumber(state.version())
+            .build();
+    try (ScanPages pages =
+        new ScanPages(ScanRequest.newBuilder().setLimit(1).build(), List.of(all), state, 0)) {
+      assertThat(pages.tryNext()).as("conditions take turns too").isNull();
+      assertThat(pages.tryNext()).isNull();
+      assertThat(pages.tryNext().getConditionFailed()).isEqualTo(count == 3);
     }
   }
 
