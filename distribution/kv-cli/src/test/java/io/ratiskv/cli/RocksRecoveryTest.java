@@ -232,9 +232,13 @@ class RocksRecoveryTest {
         "offline", "fork-cluster", "--from", from.toString(), "--into", into, "--servers", SERVERS);
   }
 
+  /** Omits RocksDB's record of its options, which a running server replaces and never reads. */
   private static void copy(Path from, Path to) throws IOException {
-    for (Path file : find(from, ".*")) {
-      Files.copy(file, to.resolve(from.relativize(file)));
+    Files.copy(from, to);
+    if (Files.isDirectory(from)) {
+      for (String child : from.toFile().list((parent, name) -> !name.startsWith("OPTIONS-"))) {
+        copy(from.resolve(child), to.resolve(child));
+      }
     }
   }
 
