@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * hangs or is full, and a joining server that cannot load its data. Thread-safe.
  */
 final class LastingFaults {
-  /** Counts each byte of a snapshot this often, so that a few chunks cross all thresholds. */
+  /** Counts each received byte this often, so that a few chunks cross all thresholds. */
   private static final long SCALE = 512;
 
   /** A point and its delay in election timeouts. Ten allow a step-down and a new election. */
@@ -75,10 +75,16 @@ final class LastingFaults {
     }
   }
 
+  private static void scaleIfReceived(Call call) {
+    if (!Probes.field(call.target, "file").toString().endsWith(".partial")) {
+      call.arguments[0] = SCALE * (Long) call.arguments[0];
+    }
+  }
+
   /** Delays or fails a call, on its thread. */
   void before(Call call, Node node) throws IOException {
     switch (call.point) {
-      case COUNT_CHUNK -> call.arguments[0] = SCALE * (Long) call.arguments[0];
+      case COUNT_CHUNK -> scaleIfReceived(call);
       case SYNC_LOG -> mayFailDisk(node);
       case SYNC_SNAPSHOT -> mayFailFirstLoad(node);
       default -> {}
