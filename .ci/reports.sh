@@ -2,10 +2,11 @@
 #
 # Functions that read Maven's test reports below the current directory.
 
-# Prints the reports' test cases, one per line: "ran|skipped|failed CLASS NAME MESSAGE".
+# Prints the reports' test cases, one per line: "ran|skipped|failed CLASS NAME MESSAGE". The failed setup of a
+# class has no NAME.
 test_cases() {
   find . -path '*/target/*-reports/TEST-*.xml' -exec awk -F'"' '
-    function emit() { if (name != "") print state, class, name, message; name = "" }
+    function emit() { if (class != "") print state, class, name, message; class = "" }
     /<testcase / { emit(); name = $2; class = $4; state = "ran"; message = "" }
     /<skipped/ { state = "skipped"; message = $0 }
     state == "skipped" && /Assumption failed/ { message = $0 }
