@@ -252,8 +252,9 @@ def background():
                 if args.fsync_delay:
                     run.cluster.delay_fsyncs(args.fsync_delay)
                 run.cluster.start_with(keys, VALUE_BYTES)
-                run.cluster.ask(run.load)
             os.sync()
+            for run in runs:
+                run.cluster.ask(run.load)
             time.sleep(args.warm)
             for run in runs:
                 run.cluster.ask("stop")
