@@ -44,6 +44,7 @@ public final class Writeback {
   private CompletableFuture<?> latest = CompletableFuture.completedFuture(true);
 
   private long latestStartNanos;
+  private long stepBytes = STEP_BYTES;
   private long dueBytes = FIRST_STEP_BYTES;
   private long unsyncedBytes;
 
@@ -51,7 +52,7 @@ public final class Writeback {
   private volatile long latencyNanos;
 
   /** Creates the writeback of a file. Its thread ends after a second without work. */
-  public Writeback(Path file) {
+  Writeback(Path file) {
     this(file, DaemonThreads.pool("kv-writeback", 1), System::nanoTime);
   }
 
@@ -59,6 +60,13 @@ public final class Writeback {
     this.file = file;
     this.syncing = syncing;
     this.nanoTime = nanoTime;
+  }
+
+  /** Returns a writeback with larger steps, for a follower that receives the file. */
+  public static Writeback ofTransfer(Path file) {
+    Writeback writeback = new Writeback(file);
+    writeback.stepBytes = 2 * STEP_BYTES;
+    return writeback;
   }
 
   /**
@@ -89,7 +97,7 @@ public final class Writeback {
     unsyncedBytes += bytes;
     if (unsyncedBytes >= dueBytes && latest.isDone()) {
       unsyncedBytes = 0;
-      dueBytes = STEP_BYTES;
+      dueBytes = stepBytes;
       long startNanos = nanoTime.getAsLong();
       latestStartNanos = startNanos;
       latest = latest.thenCompose(synced -> TaskMonitor.runAsync(() -> sync(startNanos), syncing));

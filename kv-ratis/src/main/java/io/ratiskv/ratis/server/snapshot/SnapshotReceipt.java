@@ -89,7 +89,7 @@ public final class SnapshotReceipt implements AutoCloseable {
         machine.snapshots().admit(partial);
         close();
         step = machine.longSteps().begin("receiving a snapshot", partial.estimateLength());
-        writeback = new Writeback(partial.file());
+        writeback = Writeback.ofTransfer(partial.file());
       }
     } catch (IOException e) {
       // The installation verifies the whole file.

@@ -109,7 +109,7 @@ class InstallFaultsTest extends ScriptedLeader {
     assertThat(List.of(reply(), reply())).containsOnly(InstallSnapshotResult.SUCCESS);
     File temporary = n1().getRaftStorage().getStorageDir().getTmpDir();
     assertThat(new File(temporary, "snapshot-some/" + name).delete()).isTrue();
-    stream.onNext(part(2, "other", new byte[(int) Writeback.STEP_BYTES], false).build());
+    stream.onNext(part(2, "other", new byte[2 * (int) Writeback.STEP_BYTES], false).build());
     assertThat(reply()).isEqualTo(InstallSnapshotResult.SUCCESS);
 
     stream.onNext(part(3, name, emptyState(5), true).build());
