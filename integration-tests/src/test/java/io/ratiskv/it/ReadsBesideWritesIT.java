@@ -74,6 +74,8 @@ class ReadsBesideWritesIT {
       readsOvertakeAnotherThreadsPut(relayed);
       readsFollowTheirClientsAsynchronousPut(direct, relayed);
       readsFollowTheirClientsAsynchronousPut(relayed, direct);
+      aCountRunsBetweenTheAsynchronousWritesAroundIt(direct);
+      aCountRunsBetweenTheAsynchronousWritesAroundIt(relayed);
       aScanSeesABacklogOfAsynchronousPuts(direct);
       aScanSeesABacklogOfAsynchronousPuts(relayed);
       anHttpGetFollowsOnlyThePutOfAClosedConnection(direct);
@@ -197,14 +199,29 @@ class ReadsBesideWritesIT {
     var unused = kv.async().put(KEY, "new");
     awaitPendingRequests(1);
     List<CompletableFuture<String>> own = startEachKindOfRead(kv);
-    // The get and the watch wait in the leader, the scan and the read view in the client.
-    awaitPendingRequests(3);
+    // The read view waits in the client, and the others in the leader.
+    awaitPendingRequests(4);
 
     // The leadership checks of these reads also confirm the earlier ones.
     assertAllReturn(startEachKindOfRead(other), "old");
 
     cluster.heal();
     assertAllReturn(own, "new");
+  }
+
+  private void aCountRunsBetweenTheAsynchronousWritesAroundIt(KvClient kv) {
+    kv.delete(KEY);
+    holdCommits();
+    var unused = kv.async().put(KEY, "brief");
+    awaitPendingRequests(1);
+    var count = kv.async().count(RANGE);
+    awaitPendingRequests(2);
+    var delete = kv.async().delete(KEY);
+    awaitPendingRequests(3);
+
+    cluster.heal();
+    delete.join();
+    assertThat(count.join()).isOne();
   }
 
   private static void aScanSeesABacklogOfAsynchronousPuts(KvClient kv) {
@@ -261,7 +278,7 @@ class ReadsBesideWritesIT {
       }
       var listing = JvmServers.inBackground(() -> exchange(address, LISTING));
       var get = JvmServers.inBackground(() -> http(address, "GET", ""));
-      awaitPendingRequests(2);
+      awaitPendingRequests(3);
 
       assertThat(other.get(KEY).valueAsString()).isEqualTo("old");
 

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A <em>loss</em> is a conflict that the application has to retry, which it may do on any thread
  * and with any kind of read. A key is merely <em>contended</em> if the leader reports it so, or if
  * the library retries the conflict itself. That affects only gets. A key is <em>taken</em> if a
- * write expected it to be absent. That affects only scans, with which a loop finds the next free
- * key.
+ * write expected it to be absent. That affects only scans and read views, with which a loop finds
+ * the next free key. A view's keys are unknown, so it then follows only its own client's writes.
  *
  * <p>Thread-safe. Correctness never depends on this class, so keys may share a slot.
  */
@@ -106,7 +106,7 @@ final class RecentConflicts {
       return usual;
     }
     if (scan.hasOpenView()) {
-      return orderOfBegin(usual);
+      return orderOfBegin(isRecent(lastTakenNanos) ? ReadOrder.AFTER_OWN_WRITES : usual);
     }
     boolean mayBeRetry =
         (isRecent(lastLossNanos) && coversAny(scan, slots))

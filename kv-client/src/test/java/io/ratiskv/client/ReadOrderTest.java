@@ -182,6 +182,7 @@ class ReadOrderTest {
     caller.start();
     await().until(() -> !caller.isAlive() || caller.getState() == Thread.State.WAITING);
 
+    rejectEarlyScan(earlier);
     stream.reply(applied(earlier, 20));
     var scan = transport.nextScan();
     scan.take();
@@ -201,12 +202,15 @@ class ReadOrderTest {
     put.cancel(false);
     independent.count(KeyRange.all());
 
+    rejectEarlyScan(batch);
     assertScanStartsAfter(batch, stream);
   }
 
   @Test
   void aScanOrAReadViewThatWaitsForAWriteStillTimesOut() {
-    kv.async().put("k", "v");
+    stream.disconnect();
+    kv.async().put("k", "queued");
+    transport.welcome();
     KvClient hasty = kv.withTimeout(Duration.ofMillis(20));
 
     assertThatThrownBy(() -> hasty.count(KeyRange.all()))
@@ -219,8 +223,9 @@ class ReadOrderTest {
   @Test
   void scansFollowTheWritesOfAnAbandonedSessionUntilALaterWriteIsAcknowledged() {
     kv.async().put("k", "may still be applied");
-    stream.takeBatch();
+    Batch orphan = stream.takeBatch();
     kv.async().count(KeyRange.all());
+    rejectEarlyScan(orphan);
     kv.async().put("k", "rejected");
     stream.reply(Messages.refused(stream.takeBatch(), Code.MALFORMED));
     assertThat(transport.nextScan().take().getOrder()).isEqualTo(Order.AFTER_OWN_WRITES);
@@ -235,7 +240,9 @@ class ReadOrderTest {
   @Test
   void aScanLeavesTheWaitToAnOlderLeader() {
     kv.async().put("k", "v");
+    Batch batch = stream.takeBatch();
     kv.async().count(KeyRange.all());
+    rejectEarlyScan(batch);
     stream.disconnect();
     var welcome = Messages.welcome().toBuilder();
     welcome.getWelcomeBuilder().clearAcceptsScanOrder();
@@ -274,6 +281,32 @@ class ReadOrderTest {
     release.join();
 
     assertThat(orderOfCount(kv.async())).isEqualTo(Order.AFTER_ACKNOWLEDGED_WRITES);
+  }
+
+  @Test
+  void aScanFollowsASentWriteAtOnceSoThatNoLaterWriteOvertakesIt() {
+    kv.async().put("k", "v");
+    Batch batch = stream.takeBatch();
+    var count = kv.async().count(KeyRange.all());
+    var scan = transport.nextScan();
+    assertThat(scan.take().getAfterSequence()).isEqualTo(batch.getSequence());
+
+    stream.reply(applied(batch, 20));
+    scan.reply(ScanReply.newBuilder().setCount(1).setDone(true).build());
+
+    assertThat(count.join()).isOne();
+    transport.assertNoScan();
+  }
+
+  private void rejectEarlyScan(Batch followed) {
+    var scan = transport.nextScan();
+    var request = scan.take();
+    assertThat(request.getOrder()).isEqualTo(Order.AFTER_OWN_WRITES);
+    assertThat(request.getSession()).isEqualTo(followed.getSession());
+    assertThat(request.getAfterSequence()).isEqualTo(followed.getSequence());
+    var reply = ScanReply.newBuilder();
+    reply.getRefusalBuilder().setCode(Code.OUT_OF_ORDER);
+    scan.reply(reply.build());
   }
 
   private Order orderOfCount(AsyncKvClient client) {

@@ -5,6 +5,7 @@ import static io.ratiskv.client.internal.engine.ReadOrder.AFTER_ALL_WRITES;
 import static io.ratiskv.client.internal.engine.ReadOrder.AFTER_CONTINUED_WRITES;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.client.internal.engine.ReadOrder;
 import io.ratiskv.protocol.v1.OpenView;
 import io.ratiskv.protocol.v1.ReadResult;
 import io.ratiskv.protocol.v1.ScanRequest;
@@ -44,6 +45,17 @@ class RecentConflictsTest {
 
     now++;
     assertThat(waitingReads()).isEmpty();
+  }
+
+  @Test
+  void afterAKeyWasTakenAReadViewFollowsItsOwnClientsWritesForOneSecond() {
+    ReadOrder usual = ReadOrder.AFTER_CONTINUED_WRITES;
+    conflicts.addFailed(If.absent().of(KEY));
+    assertThat(conflicts.orderOf(VIEW, usual)).isEqualTo(ReadOrder.AFTER_OWN_WRITES);
+
+    now += RecentConflicts.MEMORY_NANOS;
+
+    assertThat(conflicts.orderOf(VIEW, usual)).isEqualTo(usual);
   }
 
   @Test

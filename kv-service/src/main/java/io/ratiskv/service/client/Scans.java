@@ -2,6 +2,7 @@ package io.ratiskv.service.client;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ScanReply;
@@ -72,6 +73,9 @@ public final class Scans extends RangeCalls<Scans.Scan> {
     } catch (MalformedException e) {
       refusal = Refusals.of(e);
     }
+    if (refusal == null && request.getSession() != 0) {
+      refusal = access.checkSessionOwner(request.getSession());
+    }
     Scan scan = new Scan(request, conditions, access, out);
     scan.listen();
     if (refusal == null) {
@@ -126,6 +130,11 @@ public final class Scans extends RangeCalls<Scans.Scan> {
 
     @Override
     public void serve(KvState state) {
+      if (range.getSession() != 0
+          && state.lastSequence(range.getSession()) < range.getAfterSequence()) {
+        refused(Refusals.of(Code.OUT_OF_ORDER, "the scan has overtaken a write that it must see"));
+        return;
+      }
       ScanPages found = new ScanPages(range, conditions, state, committer.clock().millis());
       later(
           found,

@@ -109,6 +109,16 @@ class ScanTest {
     return call.sent();
   }
 
+  @Test
+  void aScanThatHasOvertakenABatchOfItsSessionIsRejected() throws InterruptedException {
+    var count = range("b", "c").setCountOnly(true).setSession(1).setAfterSequence(sequence + 1);
+    assertThat(replies(count).get(0).getRefusal().getCode()).isEqualTo(Code.OUT_OF_ORDER);
+
+    put("b/4", "new");
+
+    assertThat(replies(count)).last().returns(4L, ScanReply::getCount);
+  }
+
   private static List<String> keys(List<ScanReply> replies) {
     return entries(replies).stream().map(entry -> entry.getKey().toStringUtf8()).toList();
   }

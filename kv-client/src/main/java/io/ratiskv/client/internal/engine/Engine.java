@@ -153,6 +153,8 @@ public final class Engine implements Connection.Owner {
     if (request.getStale() || request.getSkipsQuorumCheck() || request.hasInView()) {
       return begin(scan, () -> {});
     }
+    // Sends the writes that a callback has queued, so that the scan can follow them at once.
+    beforeWait();
     scan.hold();
     return begin(scan, () -> calls.addScan(scan, order, leader.connection()));
   }

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Holds each scan back until the client's writes that it must see have their responses. A scan has
  * its own stream, so it could otherwise reach the leader before them. Guarded by the engine's lock.
+ *
+ * <p>Later writes overtake a held scan. If the earlier writes have all been sent, the scan
+ * therefore makes one attempt at once, and the leader checks that it has followed them.
  */
 final class HeldScans {
   private record Held(ScanCall scan, ReadOrder order, long afterTicket) {}
@@ -28,11 +31,14 @@ final class HeldScans {
     this.starter = starter;
   }
 
-  /** Adds a held scan. If it need not wait, it is released now, and the caller must start it. */
+  /** Adds a held scan. The caller must then start it, in case it need not wait. */
   void add(ScanCall scan, ReadOrder order, long afterTicket, @Nullable Connection to) {
     if (to != null && to.isReady() && isDue(afterTicket, to)) {
       scan.release(atLeader(order, to));
     } else {
+      if (to != null && to.isReady() && writes.areSentUpTo(afterTicket, to)) {
+        scan.tryAfter(writes.sessionForReads(), writes.lastSequence(afterTicket));
+      }
       scan.setBehindWrites(!writes.areAnsweredUpTo(afterTicket));
       held.add(new Held(scan, order, afterTicket));
     }
@@ -64,6 +70,8 @@ final class HeldScans {
     if (order == ReadOrder.AFTER_ALL_WRITES) {
       return Order.AFTER_ALL_WRITES;
     }
-    return writes.hasOrphans() ? Order.AFTER_OWN_WRITES : Order.AFTER_ACKNOWLEDGED_WRITES;
+    return order == ReadOrder.AFTER_OWN_WRITES || writes.hasOrphans()
+        ? Order.AFTER_OWN_WRITES
+        : Order.AFTER_ACKNOWLEDGED_WRITES;
   }
 }

@@ -98,7 +98,7 @@ final class PendingCalls {
     switch (read.order()) {
       case AFTER_ABANDONED_WRITES -> afterAbandoned.add(read.after(lastAbandoned));
       case AFTER_CONTINUED_WRITES -> afterContinued.add(read.after(lastContinued));
-      case AFTER_ALL_WRITES -> afterAll.add(read.after(lastTicket));
+      case AFTER_OWN_WRITES, AFTER_ALL_WRITES -> afterAll.add(read.after(lastTicket));
     }
   }
 

@@ -15,9 +15,12 @@ public enum ReadOrder {
    */
   AFTER_CONTINUED_WRITES,
 
+  /** Also those of other threads if they have reached the leader. Only read views use it. */
+  AFTER_OWN_WRITES,
+
   /**
-   * Also those of other threads, and of other clients if they have reached the leader. It suits a
-   * read on which a contended write will depend.
+   * Also those of other clients if they have reached the leader. It suits a read on which a
+   * contended write will depend.
    */
   AFTER_ALL_WRITES
 }

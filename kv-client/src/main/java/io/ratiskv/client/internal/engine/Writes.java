@@ -144,6 +144,11 @@ final class Writes {
     return last;
   }
 
+  /** Returns whether the writes up to this ticket were sent, in a session that reads can name. */
+  boolean areSentUpTo(long ticket, Connection on) {
+    return session.isConfirmed && queue.firstTicket() > ticket && areAllSent(on);
+  }
+
   /** Returns whether no write with this ticket or an earlier one is queued or in flight. */
   boolean areAnsweredUpTo(long ticket) {
     return queue.firstTicket() > ticket && lastSequence(ticket) < session.firstUnanswered();

@@ -25,6 +25,10 @@ public final class ScanCall extends StreamCall<ScanReply> {
   private volatile ScanRequest request;
   private volatile boolean isHeld;
   private volatile boolean isBehindWrites;
+
+  /** The request of the one attempt that a held call may make; null once that has started. */
+  private volatile @Nullable ScanRequest early;
+
   private final long createdNanos = System.nanoTime();
 
   /** Whether the first reply was partial. Guarded by {@code this}, as are the fields below. */
@@ -32,6 +36,11 @@ public final class ScanCall extends StreamCall<ScanReply> {
 
   /** Whether the current attempt uses a dedicated connection. */
   private boolean isDedicated;
+
+  /** Whether the current attempt is the early one, and whether the leader has rejected it. */
+  private boolean isEarly;
+
+  private boolean isRejected;
 
   /** The number of entries received. */
   private long entries;
@@ -58,20 +67,38 @@ public final class ScanCall extends StreamCall<ScanReply> {
     return isBehindWrites;
   }
 
+  /**
+   * Allows a held scan one attempt, which the leader serves only if it includes this batch. If that
+   * attempt fails, the call waits for its release. Has no effect on a view. Takes no lock.
+   */
+  public void tryAfter(long session, long sequence) {
+    if (!request.hasOpenView()) {
+      early = request.toBuilder().setSession(session).setAfterSequence(sequence).build();
+    }
+  }
+
   /** Lets {@link #beginIfDue} start the call, in this order. Call it once. Takes no lock. */
   public void release(ScanRequest.Order order) {
     request = request.toBuilder().setOrder(order).build();
     isHeld = false;
+    early = null;
   }
 
   @Override
   boolean isHeld() {
-    return isHeld;
+    return isHeld && early == null;
   }
 
   @Override
   Transport.Stream<?> openStream(Route route, Transport.Listener<ScanReply> replies) {
     isDedicated = isLarge;
+    ScanRequest once = early;
+    early = null;
+    isEarly = once != null;
+    isRejected = false;
+    if (once != null) {
+      return route.scan(once, isDedicated, replies);
+    }
     return route.scan(request.hasOpenView() ? withTimeLeft() : request, isDedicated, replies);
   }
 
@@ -94,12 +121,23 @@ public final class ScanCall extends StreamCall<ScanReply> {
   }
 
   @Override
-  @Nullable Refusal refusal(ScanReply reply) {
-    return reply.hasRefusal() && !lacksView(reply) ? reply.getRefusal() : null;
+  synchronized @Nullable Refusal refusal(ScanReply reply) {
+    return reply.hasRefusal() && !lacksView(reply) && !rejectsEarlyAttempt(reply)
+        ? reply.getRefusal()
+        : null;
+  }
+
+  /** Such a rejection counts against neither the call nor the server. */
+  private boolean rejectsEarlyAttempt(ScanReply reply) {
+    return isEarly && reply.hasRefusal();
   }
 
   @Override
   @Nullable ScanReply arrived(ScanReply reply) {
+    if (rejectsEarlyAttempt(reply)) {
+      isRejected = true;
+      return null;
+    }
     if (request.hasOpenView()) {
       holdsView |= reply.getView() != 0;
     } else if (!isDedicated
@@ -133,6 +171,6 @@ public final class ScanCall extends StreamCall<ScanReply> {
 
   @Override
   boolean shouldRestart(long waitingBytes) {
-    return isLarge && !isDedicated;
+    return isRejected || (isLarge && !isDedicated);
   }
 }
