@@ -298,6 +298,15 @@ class ReadOrderTest {
     transport.assertNoScan();
   }
 
+  @Test
+  void theScanOfARetryFollowsOtherClientsAlthoughItsOwnWriteIsPending() {
+    kv.async().put("k", "v");
+    stream.takeBatch();
+
+    assertThat(orderOfCount(kv.async().withReadOrder(ReadOrder.AFTER_ALL_WRITES)))
+        .isEqualTo(Order.AFTER_ALL_WRITES);
+  }
+
   private void rejectEarlyScan(Batch followed) {
     var scan = transport.nextScan();
     var request = scan.take();

@@ -37,7 +37,10 @@ final class HeldScans {
       scan.release(atLeader(order, to));
     } else {
       if (to != null && to.isReady() && writes.areSentUpTo(afterTicket, to)) {
-        scan.tryAfter(writes.sessionForReads(), writes.lastSequence(afterTicket));
+        scan.tryAfter(
+            writes.sessionForReads(),
+            writes.lastSequence(afterTicket),
+            order == ReadOrder.AFTER_ALL_WRITES ? Order.AFTER_ALL_WRITES : Order.AFTER_OWN_WRITES);
       }
       scan.setBehindWrites(!writes.areAnsweredUpTo(afterTicket));
       held.add(new Held(scan, order, afterTicket));

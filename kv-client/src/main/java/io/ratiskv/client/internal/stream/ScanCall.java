@@ -71,9 +71,10 @@ public final class ScanCall extends StreamCall<ScanReply> {
    * Allows a held scan one attempt, which the leader serves only if it includes this batch. If that
    * attempt fails, the call waits for its release. Has no effect on a view. Takes no lock.
    */
-  public void tryAfter(long session, long sequence) {
+  public void tryAfter(long session, long sequence, ScanRequest.Order order) {
     if (!request.hasOpenView()) {
-      early = request.toBuilder().setSession(session).setAfterSequence(sequence).build();
+      ScanRequest.Builder after = request.toBuilder().setOrder(order);
+      early = after.setSession(session).setAfterSequence(sequence).build();
     }
   }
 
