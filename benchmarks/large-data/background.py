@@ -1,5 +1,6 @@
 """The scenario "background": the latency of a fixed rate of calls at rest and during background work."""
 
+import os
 import shutil
 import signal
 import statistics
@@ -86,6 +87,8 @@ class Events:
             save = ["etcdctl", "--endpoints", cluster.address(0, 0), "snapshot", "save", str(file)]
             self.during("backup", partial(subprocess.run, save, check=True, capture_output=True))
         file.unlink()
+        # Otherwise the disk would free the blocks during the next measurement.
+        os.sync()
 
     def install(self, kv: Ours, follower: int) -> None:
         kv.stop(follower, how=signal.SIGKILL)

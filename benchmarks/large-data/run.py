@@ -255,8 +255,7 @@ def background():
             os.sync()
             for run in runs:
                 run.cluster.ask(run.load)
-            time.sleep(args.warm)
-            for run in runs:
+                time.sleep(args.warm)
                 run.cluster.ask("stop")
             terms = {run.cluster: run.cluster.metric(0, "ratiskv_term") for run in runs if isinstance(run.cluster, Ours)}
             for kv in terms:
