@@ -10,6 +10,7 @@ import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotView;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -201,6 +202,23 @@ class SnapshotFilesTest {
       long purgeable = await().until(() -> files.purgeable(retention), index -> index >= 0);
       assertThat(purgeable).isEqualTo(start);
     }
+  }
+
+  @Test
+  void theLogFromBeforeARestartCountsAgainstTheSizeThatABackupMayHold() throws IOException {
+    snapshotAt(20);
+    log("log_10-20");
+    try (var segment = new RandomAccessFile(root.resolve("current/log_1-9").toFile(), "rw")) {
+      segment.setLength(BackupHold.MAX_BYTES + 1);
+    }
+    assertThat(files.load()).isNotNull();
+    LogRetention retention = new LogRetention();
+    retention.backup().renew(1);
+
+    files.begin(state, TermIndex.valueOf(TERM, 21), 100, new CompletableFuture<>());
+
+    long purgeable = await().until(() -> files.purgeable(retention), index -> index >= 0);
+    assertThat(purgeable).isEqualTo(9);
   }
 
   private void snapshotAt(long index) throws IOException {
