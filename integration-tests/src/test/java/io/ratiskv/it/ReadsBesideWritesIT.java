@@ -199,8 +199,7 @@ class ReadsBesideWritesIT {
     var unused = kv.async().put(KEY, "new");
     awaitPendingRequests(1);
     List<CompletableFuture<String>> own = startEachKindOfRead(kv);
-    // The read view waits in the client, and the others in the leader.
-    awaitPendingRequests(4);
+    awaitPendingRequests(5);
 
     // The leadership checks of these reads also confirm the earlier ones.
     assertAllReturn(startEachKindOfRead(other), "old");

@@ -8,11 +8,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.client.internal.engine.ReadOrder;
+import io.ratiskv.client.internal.stream.ScanCall;
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.BatchResult;
 import io.ratiskv.protocol.v1.Code;
+import io.ratiskv.protocol.v1.OpenView;
 import io.ratiskv.protocol.v1.Read;
 import io.ratiskv.protocol.v1.ScanReply;
+import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.ScanRequest.Order;
 import io.ratiskv.protocol.v1.TransactionResult;
 import java.time.Duration;
@@ -299,12 +302,45 @@ class ReadOrderTest {
   }
 
   @Test
+  void aReadViewFollowsASentWriteAtOnceAndIsNotReopenedAfterItHasEnded() {
+    kv.async().put("k", "v");
+    Batch batch = stream.takeBatch();
+    ScanCall view = openView();
+    var early = transport.nextScan();
+    assertThat(early.take().getAfterSequence()).isEqualTo(batch.getSequence());
+    stream.reply(applied(batch, 20));
+    early.reply(ScanReply.newBuilder().setView(7).build());
+
+    var ended = ScanReply.newBuilder();
+    ended.getRefusalBuilder().setCode(Code.UNAVAILABLE);
+    early.reply(ended.build());
+
+    assertThat(view.tick(System.nanoTime())).as("the call is over").isTrue();
+    transport.assertNoScan();
+  }
+
+  @Test
+  void aReadViewThatHasOvertakenAWriteOpensAfterItsResponse() {
+    kv.async().put("k", "v");
+    Batch batch = stream.takeBatch();
+    openView();
+
+    rejectEarlyScan(batch);
+    assertScanStartsAfter(batch, stream);
+  }
+
+  @Test
   void theScanOfARetryFollowsOtherClientsAlthoughItsOwnWriteIsPending() {
     kv.async().put("k", "v");
     stream.takeBatch();
 
     assertThat(orderOfCount(kv.async().withReadOrder(ReadOrder.AFTER_ALL_WRITES)))
         .isEqualTo(Order.AFTER_ALL_WRITES);
+  }
+
+  private ScanCall openView() {
+    var request = ScanRequest.newBuilder().setOpenView(OpenView.getDefaultInstance()).build();
+    return kv.async().calls().scan(request, Duration.ofMinutes(1).toNanos());
   }
 
   private void rejectEarlyScan(Batch followed) {

@@ -15,6 +15,7 @@ import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.service.diagnostics.LoadSample;
 import io.ratiskv.service.grpc.CallOrigin;
 import io.ratiskv.statemachine.TaskThread;
+import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.statemachine.core.decode.MalformedException;
@@ -240,6 +241,16 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     @Override
     public final void refused(Refusal.Builder refusal) {
       later(() -> end(refusal));
+    }
+
+    /** Rejects the call if a state lacks the batch that it names, and says so. Thread-safe. */
+    final boolean rejectIfTooEarly(KvState state) {
+      long session = range.getSession();
+      boolean isTooEarly = session != 0 && state.lastSequence(session) < range.getAfterSequence();
+      if (isTooEarly) {
+        refused(Refusals.of(Code.OUT_OF_ORDER, "the scan has overtaken a write that it must see"));
+      }
+      return isTooEarly;
     }
 
     /** Runs a task on the registry's thread, unless the call is closed by then. Thread-safe. */

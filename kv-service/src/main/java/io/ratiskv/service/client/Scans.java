@@ -2,7 +2,6 @@ package io.ratiskv.service.client;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.ratiskv.protocol.Limits;
-import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ScanReply;
@@ -130,9 +129,7 @@ public final class Scans extends RangeCalls<Scans.Scan> {
 
     @Override
     public void serve(KvState state) {
-      if (range.getSession() != 0
-          && state.lastSequence(range.getSession()) < range.getAfterSequence()) {
-        refused(Refusals.of(Code.OUT_OF_ORDER, "the scan has overtaken a write that it must see"));
+      if (rejectIfTooEarly(state)) {
         return;
       }
       ScanPages found = new ScanPages(range, conditions, state, committer.clock().millis());

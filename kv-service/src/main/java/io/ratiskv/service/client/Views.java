@@ -110,6 +110,9 @@ final class Views extends RangeCalls<Views.View> {
     if (refusal == null) {
       refusal = checkAccess(request, access);
     }
+    if (refusal == null && request.getSession() != 0) {
+      refusal = access.checkSessionOwner(request.getSession());
+    }
     return refusal == null ? committer.checkLeader() : refusal;
   }
 
@@ -221,6 +224,9 @@ final class Views extends RangeCalls<Views.View> {
 
     @Override
     public void serve(KvState state) {
+      if (rejectIfTooEarly(state)) {
+        return;
+      }
       ScanPages found = new ScanPages(ScanRequest.getDefaultInstance(), state);
       ScanReply.Builder opened =
           ScanReply.newBuilder().setVersion(state.version()).setEpoch(state.clusterEpoch());

@@ -83,6 +83,14 @@ class ViewsTest {
     return call;
   }
 
+  private FakeCall<ScanReply> requestAfter(long batch) {
+    var request = ScanRequest.newBuilder().setSession(1).setAfterSequence(batch);
+    request.getOpenViewBuilder().setTimeoutMillis(Long.MAX_VALUE);
+    FakeCall<ScanReply> call = new FakeCall<>();
+    views.openView(request.build(), access(Quotas.Kind.VIEW), call);
+    return call;
+  }
+
   private FakeCall<ScanReply> request() {
     return request(Long.MAX_VALUE);
   }
@@ -120,6 +128,27 @@ class ViewsTest {
     assertThat(value(id)).isEqualTo("old");
     assertThat(read(id).getEntries(0).getValue().toStringUtf8()).isEqualTo("old");
     assertThat(raft.nothingSubmitted()).isTrue();
+  }
+
+  @Test
+  void aViewThatHasOvertakenABatchOfItsSessionIsRejectedAndFreesItsPlace() throws Exception {
+    caller = Principal.NOBODY;
+    FakeCall<ScanReply> early = requestAfter(sequence + 1);
+    confirm(early, 0);
+    assertThat(reply(early, 0).getRefusal().getCode()).isEqualTo(Code.OUT_OF_ORDER);
+
+    put("new");
+
+    assertThat(value(confirm(requestAfter(sequence), 0))).isEqualTo("new");
+  }
+
+  @Test
+  void neitherAViewNorAScanMayNameTheSessionOfAnotherPrincipal() {
+    FakeCall<ScanReply> scan = new FakeCall<>();
+    scans.begin(ScanRequest.newBuilder().setSession(1).build(), access(Quotas.Kind.VIEW), scan);
+
+    assertThat(reply(scan, 0).getRefusal().getCode()).isEqualTo(Code.DENIED);
+    assertThat(reply(requestAfter(sequence), 0).getRefusal().getCode()).isEqualTo(Code.DENIED);
   }
 
   @Test

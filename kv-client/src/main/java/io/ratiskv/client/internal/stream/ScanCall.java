@@ -69,13 +69,11 @@ public final class ScanCall extends StreamCall<ScanReply> {
 
   /**
    * Allows a held scan one attempt, which the leader serves only if it includes this batch. If that
-   * attempt fails, the call waits for its release. Has no effect on a view. Takes no lock.
+   * attempt fails, the call waits for its release. Takes no lock.
    */
   public void tryAfter(long session, long sequence, ScanRequest.Order order) {
-    if (!request.hasOpenView()) {
-      ScanRequest.Builder after = request.toBuilder().setOrder(order);
-      early = after.setSession(session).setAfterSequence(sequence).build();
-    }
+    ScanRequest.Builder after = request.toBuilder().setOrder(order);
+    early = after.setSession(session).setAfterSequence(sequence).build();
   }
 
   /** Lets {@link #beginIfDue} start the call, in this order. Call it once. Takes no lock. */
@@ -97,17 +95,15 @@ public final class ScanCall extends StreamCall<ScanReply> {
     early = null;
     isEarly = once != null;
     isRejected = false;
-    if (once != null) {
-      return route.scan(once, isDedicated, replies);
-    }
-    return route.scan(request.hasOpenView() ? withTimeLeft() : request, isDedicated, replies);
+    ScanRequest next = once != null ? once : request;
+    return route.scan(next.hasOpenView() ? withTimeLeft(next) : next, isDedicated, replies);
   }
 
-  private ScanRequest withTimeLeft() {
+  private ScanRequest withTimeLeft(ScanRequest view) {
     long usedMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - createdNanos);
-    ScanRequest.Builder open = request.toBuilder();
+    ScanRequest.Builder open = view.toBuilder();
     open.getOpenViewBuilder()
-        .setTimeoutMillis(Math.max(0, request.getOpenView().getTimeoutMillis() - usedMillis));
+        .setTimeoutMillis(Math.max(0, view.getOpenView().getTimeoutMillis() - usedMillis));
     return open.build();
   }
 
@@ -128,9 +124,9 @@ public final class ScanCall extends StreamCall<ScanReply> {
         : null;
   }
 
-  /** Such a rejection counts against neither the call nor the server. */
+  /** Such a rejection counts against neither the call nor the server. An open view can only end. */
   private boolean rejectsEarlyAttempt(ScanReply reply) {
-    return isEarly && reply.hasRefusal();
+    return isEarly && !isBound() && reply.hasRefusal();
   }
 
   @Override
