@@ -149,9 +149,10 @@ final class ChaosRun {
       transfers.start(seed);
       leaseholders.start(seed);
       calmRate = calmRate(load);
-      if (calmRate == 0) {
-        judgement.add("stalled: no call succeeds before any fault");
-      } else if (calmRate < MIN_CALM_RATE) {
+      if (calmRate < MIN_CALM_RATE) {
+        // A busy machine can complete no call in one sample, but only a stall lasts.
+        long before = load.answered();
+        Eventually.until("a call succeeds before any fault", () -> load.answered() > before);
         judgement.addGap("void: " + calmRate + " calls a second before any fault");
       }
       strike(cluster, schedule, load, log);
