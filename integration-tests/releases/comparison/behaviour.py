@@ -95,12 +95,15 @@ class Runner(threading.local):
 
 def run(tests, exceptions, is_internal=lambda link_error: False):
     """Runs tuples of a setup, a class and optionally its methods. Returns the number of results, and the flagged items."""
-    runner, pending, outcomes = Runner(is_internal), iter(tests), []
+    runner, pending, outcomes, first_runs = Runner(is_internal), iter(tests), [], []
 
     def check(setup, test_class, methods=()):
         name = f"{setup.label} {test_class.removeprefix('io.ratiskv.')}#"
         results = [each._replace(status="EXPLAINED") if each.status == "FAILED" and name + each.method in exceptions else each
                    for each in runner.run(setup, test_class, methods)]
+        first_runs.append((setup, test_class, methods, name, results))
+
+    def repeat_failures(setup, test_class, methods, name, results):
         if failed := {each.method for each in results if each.status == "FAILED"}:
             again = runner.run(setup, test_class, methods if "*" in failed else failed)
             bad = {each.method for each in again if each.status != "SUCCESSFUL"}
@@ -116,6 +119,10 @@ def run(tests, exceptions, is_internal=lambda link_error: False):
 
     # Without "with", so that an interrupt does not wait for the tests.
     list(ThreadPoolExecutor(JVMS).map(work, range(JVMS)))
+    # Alone, because several clusters at once can starve a starting server of CPU time.
+    for first_run in first_runs:
+        repeat_failures(*first_run)
+    runner.stop()
     report(outcomes)
     return len(outcomes), sorted({each.method for each in outcomes if each.status == "FAILED"})
 

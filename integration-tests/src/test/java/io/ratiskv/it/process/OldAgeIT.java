@@ -6,9 +6,9 @@ import org.junit.jupiter.api.Timeout;
 
 /** The short form of the quiet run of {@code SoakIT}. Tiny heaps make the servers age faster. */
 @BeforeRelease
+@Timeout(900)
 class OldAgeIT {
   @Test
-  @Timeout(900)
   void serversOutliveMoreSingleWritesThanTheirHeapsCouldHold() throws Exception {
     QuietRun.run(27_000, 28);
   }
