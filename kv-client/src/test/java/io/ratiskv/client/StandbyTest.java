@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
@@ -180,6 +181,69 @@ class StandbyTest implements Connection.Owner {
     assertThat(leader.route().endpoint()).isEqualTo(N2);
     assertThat(after(9)).as("other clients are still moving").isEmpty();
     assertThat(after(11)).containsOnlyKeys(N1);
+  }
+
+  @Test
+  void anAnnouncedLeaderWhoseStandbyConnectionWasDroppedGetsANewOne() {
+    Map<Endpoint, Session> rechecks = startAndMissAPing();
+    rechecks.get(N3).reply(welcome(N3, N1, 1));
+    after(0.5);
+    rechecks.get(N3).reply(welcome(N3, N2, 2));
+    Session dropped = after(0).get(N2);
+    assertThat(after(1.4)).isEmpty();
+
+    Session next = after(0.2).get(N2);
+
+    assertThat(dropped.isAbandoned()).isTrue();
+    assertThat(rechecks.get(N3).isCancelled()).isFalse();
+    next.reply(welcome(N2, N2, 2));
+    assertThat(leader.route().endpoint()).isEqualTo(N2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 5.5, true", "true, 5.5, false", "false, 30, false"})
+  void theConnectionToASilentNewLeaderIsGivenUpBeforeADeadlineUnlessItHasAnnouncedItself(
+      boolean announcesItself, double secondsLeft, boolean isGivenUp) {
+    start();
+    deadline = now + (long) (secondsLeft * 1e9);
+    standbys.get(N3).reply(welcome(N3, N2, 2));
+    Session next = after(0).get(N2);
+    if (announcesItself) {
+      standbys.get(N2).reply(welcome(N2, N2, 2));
+    }
+    assertThat(after(3.9)).isEmpty();
+
+    after(0.2);
+
+    assertThat(next.isAbandoned()).isEqualTo(isGivenUp);
+  }
+
+  @Test
+  void anAnnouncedLeaderThatRespondsLateToARecheckKeepsItsConnection() {
+    Map<Endpoint, Session> rechecks = startAndMissAPing();
+    after(0.5);
+    rechecks.get(N3).reply(welcome(N3, N2, 2));
+    Session next = after(0).get(N2);
+    after(1.4);
+
+    rechecks.get(N2).reply(welcome(N2, N1, 1));
+
+    assertThat(after(4)).as("the new leader is busy").isEmpty();
+    assertThat(next.isCancelled()).isFalse();
+  }
+
+  @Test
+  void aProbeThatQueuesBehindTheClientsOfAnAnnouncedLeaderCostsNoConnection() {
+    start();
+    // The probes are now due to be repeated.
+    now += TimeUnit.MINUTES.toNanos(2);
+    standbys.get(N3).reply(welcome(N3, N2, 2));
+    Session next = after(0).get(N2);
+    assertThat(standbys.get(N2).isCancelled()).isTrue();
+
+    assertThat(after(5)).isEmpty();
+
+    assertThat(next.isCancelled()).isFalse();
   }
 
   @Test

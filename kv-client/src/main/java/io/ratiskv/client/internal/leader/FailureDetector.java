@@ -54,7 +54,8 @@ final class FailureDetector {
    *
    * @param hasStandbys whether the client keeps standby connections to other members
    */
-  boolean hasTimedOut(Connection attempt, boolean hasStandbys, boolean isAnnounced, long now) {
+  boolean hasTimedOut(
+      Connection attempt, boolean hasStandbys, boolean isAnnounced, long deadlineNanos, long now) {
     if (hasStandbys && attempt.isBehindSlowMessage()) {
       // Each of three round trips waits in the link's queue. If the server has failed meanwhile,
       // the others announce its successor.
@@ -62,7 +63,11 @@ final class FailureDetector {
     }
     int extensions = finder.timeouts();
     if (probes.isConnected(attempt.endpoint())) {
-      extensions += isAnnounced ? Tuning.MAX_EXTENSIONS : 1;
+      // A firewall may have dropped this connection, but not that of the server that announced it.
+      boolean mayBeDropped =
+          !attempt.endpoint().isRelay() && !probes.hasResponse(Welcomes::isLeader);
+      boolean isUrgent = mayBeDropped && deadlineNanos - now <= tuning.silenceNanos();
+      extensions += isAnnounced && !isUrgent ? Tuning.MAX_EXTENSIONS : 1;
       if (!isAnnounced) {
         recheckOnce(attempt.silentNanos(now), now);
       }

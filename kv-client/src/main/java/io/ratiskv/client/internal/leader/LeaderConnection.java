@@ -392,8 +392,13 @@ public final class LeaderConnection {
             connection, hasLease && !present.endpoint().isRelay(), deadlineNanos, now);
       }
       checkLeader(connection, deadlineNanos, now);
+    } else if (connection != null && isAnnounced && probes.hasMissedRecheck(connection, now)) {
+      // The connection was already silent before the election, so the leader is not just busy.
+      finder.prefer(connection.endpoint());
+      leave(unavailable(connection.endpoint() + " is not responding"), false, 0, now);
     } else if (connection != null
-        && detector.hasTimedOut(connection, plan.hasStandbysBeside(connection), isAnnounced, now)) {
+        && detector.hasTimedOut(
+            connection, plan.hasStandbysBeside(connection), isAnnounced, deadlineNanos, now)) {
       finder.timedOut(connection.endpoint(), now);
       if (probes.isRechecking() && !probes.hasResponse(any -> true)) {
         probes.abandon(any -> true, now);

@@ -193,6 +193,21 @@ final class MemberProbes {
     return member != null && member.welcome != null;
   }
 
+  /**
+   * Returns whether an attempt's server has left a {@link #recheck} without a response for too
+   * long. Only a recheck from before the attempt counts, because a later one may be queued behind
+   * the other clients of a new leader.
+   */
+  boolean hasMissedRecheck(Connection attempt, long now) {
+    Member member = members.get(attempt.endpoint());
+    Connection recheck = member == null || member.welcome == null ? null : member.stream;
+    return recheck != null
+        && !recheck.isReady()
+        && recheck.isOlderThan(attempt)
+        && !recheck.isBehindSlowMessage()
+        && recheck.isSilentFor(tuning.silenceNanos(), now);
+  }
+
   /** Returns whether the response to any server's latest probe has arrived, and passes a test. */
   boolean hasResponse(Predicate<Welcome> test) {
     return any(each -> each.welcome != null && !each.isPending() && test.test(each.welcome));
