@@ -40,6 +40,7 @@ class StandbyTest implements Connection.Owner {
   private static final Endpoint BALANCER = new Endpoint("balancer", 1);
 
   private final ScriptedTransport transport = new ScriptedTransport();
+  private List<Endpoint> members = List.of(N1, N2, N3);
   private LeaderConnection leader;
   private Session session;
   private Map<Endpoint, Session> standbys;
@@ -184,20 +185,33 @@ class StandbyTest implements Connection.Owner {
   }
 
   @Test
-  void anAnnouncedLeaderWhoseStandbyConnectionWasDroppedGetsANewOne() {
+  void anAnnouncedLeaderWhoseStandbyConnectionWasDroppedIsReachedThroughTheAnnouncer() {
     Map<Endpoint, Session> rechecks = startAndMissAPing();
     rechecks.get(N3).reply(welcome(N3, N1, 1));
-    after(0.5);
+    after(0.6);
     rechecks.get(N3).reply(welcome(N3, N2, 2));
     Session dropped = after(0).get(N2);
-    assertThat(after(1.4)).isEmpty();
+    assertThat(after(1.3)).isEmpty();
 
-    Session next = after(0.2).get(N2);
+    after(0.2);
 
     assertThat(dropped.isAbandoned()).isTrue();
-    assertThat(rechecks.get(N3).isCancelled()).isFalse();
-    next.reply(welcome(N2, N2, 2));
-    assertThat(leader.route().endpoint()).isEqualTo(N2);
+    after(0.1).get(N3).reply(welcome(N3, N2, 2));
+    assertThat(after(0)).containsOnlyKeys(N3.relay());
+  }
+
+  @Test
+  void afterATimeoutOfTheNewLeaderTheAnnouncerComesBeforeServersThatMayBeUnreachable() {
+    Endpoint last = new Endpoint("h4", 4);
+    members = List.of(N1, N2, N3, last);
+    start();
+    standbys.get(last).reply(welcome(last, N2, 2));
+    Session dropped = after(0).get(N2);
+
+    after(6.1);
+
+    assertThat(dropped.isAbandoned()).isTrue();
+    assertThat(after(0.1)).containsOnlyKeys(last);
   }
 
   @ParameterizedTest
@@ -221,10 +235,10 @@ class StandbyTest implements Connection.Owner {
   @Test
   void anAnnouncedLeaderThatRespondsLateToARecheckKeepsItsConnection() {
     Map<Endpoint, Session> rechecks = startAndMissAPing();
-    after(0.5);
+    after(0.6);
     rechecks.get(N3).reply(welcome(N3, N2, 2));
     Session next = after(0).get(N2);
-    after(1.4);
+    after(1.3);
 
     rechecks.get(N2).reply(welcome(N2, N1, 1));
 
@@ -233,13 +247,11 @@ class StandbyTest implements Connection.Owner {
   }
 
   @Test
-  void aProbeThatQueuesBehindTheClientsOfAnAnnouncedLeaderCostsNoConnection() {
-    start();
-    // The probes are now due to be repeated.
-    now += TimeUnit.MINUTES.toNanos(2);
-    standbys.get(N3).reply(welcome(N3, N2, 2));
+  void aRecheckThatMayBeQueuedBehindTheClientsOfANewLeaderCostsNoConnection() {
+    Map<Endpoint, Session> rechecks = startAndMissAPing();
+    after(0.4);
+    rechecks.get(N3).reply(welcome(N3, N2, 2));
     Session next = after(0).get(N2);
-    assertThat(standbys.get(N2).isCancelled()).isTrue();
 
     assertThat(after(5)).isEmpty();
 
@@ -457,7 +469,7 @@ class StandbyTest implements Connection.Owner {
   }
 
   private void start() {
-    create(N1, N2, N3);
+    create(members.toArray(Endpoint[]::new));
     session = after(0).get(N1);
     session.reply(welcome(N1, N1, 1));
     answer(after(3));
@@ -511,7 +523,7 @@ class StandbyTest implements Connection.Owner {
         .getWelcomeBuilder()
         .setAnnouncesLeaders(announces)
         .setExemptsRelayedConnections(exempts)
-        .addAllEndpoints(List.of("h1:1", "h2:2", "h3:3"));
+        .addAllEndpoints(members.stream().map(Endpoint::toString).toList());
     return message.build();
   }
 

@@ -100,8 +100,8 @@ public final class Connection implements Transport.Listener<ServerMessage> {
     return ready;
   }
 
-  boolean isOlderThan(Connection other) {
-    return createdNanos - other.createdNanos < 0;
+  long createdNanos() {
+    return createdNanos;
   }
 
   /** Returns how long it took to become ready behind a slow message; 0 if there was none. */

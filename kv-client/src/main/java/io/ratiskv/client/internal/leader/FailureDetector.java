@@ -61,6 +61,9 @@ final class FailureDetector {
       // the others announce its successor.
       return attempt.isSilentFor(tuning.stallNanos(), now);
     }
+    if (isAnnounced && probes.hasMissedRecheck(attempt, now)) {
+      return true;
+    }
     int extensions = finder.timeouts();
     if (probes.isConnected(attempt.endpoint())) {
       // A firewall may have dropped this connection, but not that of the server that announced it.

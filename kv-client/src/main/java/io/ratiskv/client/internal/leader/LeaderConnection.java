@@ -51,8 +51,8 @@ public final class LeaderConnection {
   /** The end of the backoff. The next attempt is later while it waits for an announcement. */
   private long backoffEndNanos = connectAtNanos;
 
-  /** Whether the current or next attempt follows a probe's report of a leader. */
-  private boolean isAnnounced;
+  /** The server whose report of a leader the current or next attempt follows; otherwise null. */
+  private @Nullable Endpoint announcer;
 
   /** Whether the next attempt waits for the guard's survey. */
   private boolean isUndecided;
@@ -285,7 +285,7 @@ public final class LeaderConnection {
       var unusedPause = finder.redirected(target, server, now);
       leave(unavailable("connecting to the leader at " + target), true, 0, now);
     }
-    isAnnounced = true;
+    announcer = server;
   }
 
   private void refused(Connection by, Refusal why, long now) {
@@ -354,7 +354,7 @@ public final class LeaderConnection {
     outage.lastFailure = why;
     connectAtNanos = now + pauseNanos;
     backoffEndNanos = connectAtNanos;
-    isAnnounced = false;
+    announcer = null;
     route = null;
     if (connection != null) {
       if (connection.isReady()) {
@@ -392,14 +392,18 @@ public final class LeaderConnection {
             connection, hasLease && !present.endpoint().isRelay(), deadlineNanos, now);
       }
       checkLeader(connection, deadlineNanos, now);
-    } else if (connection != null && isAnnounced && probes.hasMissedRecheck(connection, now)) {
-      // The connection was already silent before the election, so the leader is not just busy.
-      finder.prefer(connection.endpoint());
-      leave(unavailable(connection.endpoint() + " is not responding"), false, 0, now);
     } else if (connection != null
         && detector.hasTimedOut(
-            connection, plan.hasStandbysBeside(connection), isAnnounced, deadlineNanos, now)) {
+            connection,
+            plan.hasStandbysBeside(connection),
+            announcer != null,
+            deadlineNanos,
+            now)) {
       finder.timedOut(connection.endpoint(), now);
+      if (announcer != null && !announcer.equals(connection.endpoint().direct())) {
+        // Its connection has just worked, unlike those to the other servers.
+        finder.prefer(announcer);
+      }
       if (probes.isRechecking() && !probes.hasResponse(any -> true)) {
         probes.abandon(any -> true, now);
       }
@@ -439,7 +443,8 @@ public final class LeaderConnection {
     if (connection != null && present != null) {
       plan.withLeader(connection, present, now);
     } else {
-      plan.withoutLeader(last, isAnnounced ? Stream.of() : finder.discovered(guard.members()), now);
+      plan.withoutLeader(
+          last, announcer != null ? Stream.of() : finder.discovered(guard.members()), now);
     }
   }
 

@@ -195,15 +195,15 @@ final class MemberProbes {
 
   /**
    * Returns whether an attempt's server has left a {@link #recheck} without a response for too
-   * long. Only a recheck from before the attempt counts, because a later one may be queued behind
-   * the other clients of a new leader.
+   * long. Only a recheck from well before the attempt counts, because a later one may be queued
+   * behind the other clients of a new leader.
    */
   boolean hasMissedRecheck(Connection attempt, long now) {
     Member member = members.get(attempt.endpoint());
     Connection recheck = member == null || member.welcome == null ? null : member.stream;
     return recheck != null
         && !recheck.isReady()
-        && recheck.isOlderThan(attempt)
+        && attempt.createdNanos() - recheck.createdNanos() >= tuning.silenceNanos() / 4
         && !recheck.isBehindSlowMessage()
         && recheck.isSilentFor(tuning.silenceNanos(), now);
   }
