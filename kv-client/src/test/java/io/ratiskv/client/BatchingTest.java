@@ -37,6 +37,25 @@ class BatchingTest {
     return stream;
   }
 
+  /** The other tests rely on this, because a busy machine delays their responses. */
+  @Test
+  void aSlowScriptedResponseDoesNotStartThePacingForDistantServers() throws InterruptedException {
+    ScriptedTransport.Session stream = Harness.ready(transport, client);
+    client.put("k", "0");
+    Batch slow = stream.takeBatch();
+    Thread.sleep(100);
+    stream.reply(applied(slow, 10));
+
+    client.put("k", "1");
+    stream.takeBatch();
+    client.put("k", "2");
+    stream.takeBatch();
+    client.put("k", "3");
+    Thread.sleep(100);
+
+    stream.assertNothingSent();
+  }
+
   @Test
   void aClientThatOnlyReadsOpensNoSession() {
     CompletableFuture<GetResult> get = client.get("k");

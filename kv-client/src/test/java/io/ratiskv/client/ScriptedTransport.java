@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.client.internal.Failure;
+import io.ratiskv.client.internal.engine.Engine;
 import io.ratiskv.client.internal.leader.Connection;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.client.internal.net.Transport;
@@ -20,6 +21,7 @@ import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
 import java.lang.reflect.Field;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -59,13 +61,29 @@ final class ScriptedTransport implements Transport {
     return session;
   }
 
-  /** Adds a sample of zero that is dated in the future, so that no later sample replaces it. */
+  /**
+   * Adds a sample of zero that is dated in the future, so that no later sample replaces it. The
+   * connection and each queue of the engine have their own samples.
+   */
   private static void fixRoundTripAtZero(Connection connection) {
+    List<Object> timers = new ArrayList<>(List.of(connection));
+    if (field(connection, "owner") instanceof Engine engine) {
+      Object calls = field(engine, "calls");
+      for (String name :
+          List.of("writes", "afterAbandoned", "afterContinued", "afterAll", "unconfirmed")) {
+        timers.add(field(field(calls, name), "queue"));
+      }
+      timers.add(field(field(field(calls, "stale"), "reads"), "queue"));
+    }
+    long future = System.nanoTime() + TimeUnit.DAYS.toNanos(1);
+    timers.forEach(each -> ((RecentMinimum) field(each, "latency")).add(0, future));
+  }
+
+  private static Object field(Object owner, String name) {
     try {
-      Field latency = Connection.class.getDeclaredField("latency");
-      latency.setAccessible(true);
-      long future = System.nanoTime() + TimeUnit.DAYS.toNanos(1);
-      ((RecentMinimum) latency.get(connection)).add(0, future);
+      Field field = owner.getClass().getDeclaredField(name);
+      field.setAccessible(true);
+      return field.get(owner);
     } catch (ReflectiveOperationException e) {
       throw new LinkageError("cannot set the round-trip time", e);
     }
