@@ -19,7 +19,7 @@ print_overview() {
   echo 'The slowest test classes:'
   find . -path '*/target/*-reports/TEST-*.xml' -exec \
     sed -nE 's/^<testsuite .* name="([^"]+)" time="([0-9]+).*/\2 s \1/p' {} + | sort -nr | sed -n 1,20p
-  find . -path '*/target/*-reports/*Chaos*-output.txt' -exec sed -n 's/.*REPEATED: /Repeated once: /p' {} +
+  find . -path '*/target/*-reports/*.chaos.*-output.txt' -exec sed -n 's/.*REPEATED: /Repeated once: /p' {} +
   echo
 }
 

@@ -10,6 +10,7 @@ import io.ratiskv.it.chaos.Coverage.Event;
 import io.ratiskv.it.check.History;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -117,6 +118,10 @@ final class ChaosRun {
     }
     // Only now, because closing the cluster can still reveal a fault. The gate prints this line.
     LOG.warn("REPEATED: {} with -Dseed={}, {}", target.name(), seed, judgement.problems());
+    Files.move(
+        Failure.file(target, seed, "log"),
+        Failure.file(target, seed, "first.log"),
+        StandardCopyOption.REPLACE_EXISTING);
     ChaosRun again = new ChaosRun(target, seed, duration).requiring(required);
     again.everyFault = everyFault;
     return again.attempt(/* mayRepeat= */ false);
@@ -150,9 +155,6 @@ final class ChaosRun {
       leaseholders.start(seed);
       calmRate = calmRate(load);
       if (calmRate < MIN_CALM_RATE) {
-        // A busy machine can complete no call in one sample, but only a stall lasts.
-        long before = load.answered();
-        Eventually.until("a call succeeds before any fault", () -> load.answered() > before);
         judgement.addGap("void: " + calmRate + " calls a second before any fault");
       }
       strike(cluster, schedule, load, log);
@@ -207,6 +209,8 @@ final class ChaosRun {
       long begin = System.nanoTime();
       Pause.millis(CALM.toMillis());
       rate = (load.answered() - before) * 1_000_000_000 / (System.nanoTime() - begin);
+      // A busy machine can complete no call in one sample, but only a stall lasts.
+      Eventually.until("a call succeeds before any fault", () -> load.answered() > before);
     } while (rate < MIN_CALM_RATE && System.nanoTime() - end < 0);
     return rate;
   }
