@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Layers implements Values {
   private final Gaps gaps = new Gaps();
-  private final ScanGaps scanGaps = new ScanGaps(this::hasManyChanges);
+  private final ScanGaps scanGaps = new ScanGaps(this::passManyChanges);
   private RadixTree active = new RadixTree();
   private RadixNode sealed = LayerView.NO_CHANGES;
   private CachedBase base;
@@ -168,14 +168,20 @@ final class Layers implements Values {
 
   /** Returns whether the trees have so many tombstones in an empty range that it is worth a gap. */
   private boolean hasManyChanges(KeyRange rows) {
+    return passManyChanges(rows, false) != null;
+  }
+
+  /** See {@link ScanGaps.Tombstones#passMany}. */
+  private @Nullable Bytes passManyChanges(KeyRange rows, boolean descending) {
     int needed = GapWalk.MIN_TOMBSTONES / MergedWalk.TREE_TOMBSTONE_WEIGHT;
     for (RadixNode tree : List.of(active.root(), sealed)) {
-      RadixWalk walk = new RadixWalk(tree, rows, false);
-      while (needed > 0 && walk.next()) {
-        needed--;
+      for (RadixWalk walk = new RadixWalk(tree, rows, descending); walk.next(); ) {
+        if (--needed == 0) {
+          return walk.key();
+        }
       }
     }
-    return needed == 0;
+    return null;
   }
 
   @Override

@@ -5,7 +5,6 @@ import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.core.map.RadixNode;
 import io.ratiskv.statemachine.core.map.RadixWalk;
 import java.util.List;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +18,16 @@ final class ScanGaps {
   /** The heap for the gaps that the scans of one view have found. Many views can be open. */
   private static final long MAX_VIEW_BYTES = 64 << 10;
 
-  private final Predicate<KeyRange> isCostly;
+  /** Finds the tombstones of the trees. */
+  interface Tombstones {
+    /**
+     * Passes as many tombstones of an empty range as are worth a gap, and returns the last of them;
+     * null if the range has fewer.
+     */
+    @Nullable Bytes passMany(KeyRange rows, boolean descending);
+  }
+
+  private final Tombstones tombstones;
 
   /** The ranges that are empty now. */
   private Gaps current = new Gaps();
@@ -30,26 +38,27 @@ final class ScanGaps {
   /** The number of seals that have begun. Guarded by {@code this}. */
   private long seals;
 
-  /** Starts without gaps. {@code isCostly} tells whether an empty range is worth a gap. */
-  ScanGaps(Predicate<KeyRange> isCostly) {
-    this.isCostly = isCostly;
+  ScanGaps(Tombstones tombstones) {
+    this.tombstones = tombstones;
   }
 
   /**
-   * Splits the gap around a new row. Keeps only costly parts, because each slows the puts into it.
+   * Splits the gap around a new row. A gap slows the puts into it, so the parts leave out the
+   * tombstones next to the row, where a run of puts continues. A part with no others is dropped.
    */
   void split(Bytes row) {
     KeyRange gap = current.around(row);
-    if (gap != null) {
-      current.remove(gap.from());
-      keepIfCostly(new KeyRange(gap.from(), row));
-      keepIfCostly(new KeyRange(row.successor(), gap.end()));
+    if (gap == null) {
+      return;
     }
-  }
-
-  private void keepIfCostly(KeyRange rows) {
-    if (isCostly.test(rows)) {
-      current.add(rows.from(), rows.end());
+    current.remove(gap.from());
+    Bytes below = tombstones.passMany(new KeyRange(gap.from(), row), true);
+    if (below != null) {
+      current.add(gap.from(), below.successor());
+    }
+    Bytes above = tombstones.passMany(new KeyRange(row.successor(), gap.end()), false);
+    if (above != null) {
+      current.add(above, gap.end());
     }
   }
 

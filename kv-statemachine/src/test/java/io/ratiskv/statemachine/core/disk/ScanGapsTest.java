@@ -119,7 +119,8 @@ class ScanGapsTest {
   @ValueSource(ints = {10, -10})
   void aRunOfPutsLeavesNoGapsWithoutTombstones(int step) {
     Bytes tombstones = key(step > 0 ? 0 : KEYS - 1);
-    ScanGaps gaps = new ScanGaps(rows -> rows.contains(tombstones));
+    ScanGaps gaps =
+        new ScanGaps((rows, descending) -> rows.contains(tombstones) ? tombstones : null);
     gaps.freeze(LayerView.NO_CHANGES).add(new KeyRange(key(0), key(KEYS)));
     assertThat(gaps.freeze(LayerView.NO_CHANGES).around(key(1_000))).isNotNull();
 
@@ -132,6 +133,20 @@ class ScanGapsTest {
     for (int i = 0; i < 10; i++) {
       assertThat(view.around(key(1_000 + i * step + step / 2))).isNull();
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, -1})
+  void theNextPutsOfARunMissTheGapThatTheFirstHasSplit(int step) {
+    delete(0, KEYS);
+    scanAll(layers.freeze());
+    var unused = layers.freeze();
+
+    put(1_000, 1_001);
+
+    ScanGaps.View gaps = ((ScanView) layers.freeze()).gaps();
+    assertThat(gaps.around(Rows.data(key(1_000 + 2 * step)))).isNull();
+    assertThat(gaps.around(Rows.data(key(1_000 + 100 * step)))).isNotNull();
   }
 
   @Test
