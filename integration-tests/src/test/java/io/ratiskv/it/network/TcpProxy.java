@@ -82,7 +82,10 @@ public final class TcpProxy implements AutoCloseable {
     return all.size();
   }
 
-  /** Returns the number of bytes delivered so far, in both directions. */
+  /**
+   * Returns the number of bytes delivered so far, in both directions. A byte counts before its
+   * receiver can see it.
+   */
   public long carried() {
     return carried.get();
   }
@@ -164,8 +167,8 @@ public final class TcpProxy implements AutoCloseable {
           LockSupport.parkNanos(chunk.dueNanos() - System.nanoTime());
         }
         if (!isForgotten) {
-          to.getOutputStream().write(chunk.bytes());
           carried.addAndGet(chunk.bytes().length);
+          to.getOutputStream().write(chunk.bytes());
         }
       }
       if (!isForgotten) {
