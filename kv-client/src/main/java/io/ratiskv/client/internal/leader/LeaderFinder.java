@@ -181,7 +181,12 @@ final class LeaderFinder {
    */
   long redirected(Endpoint leader, @Nullable Endpoint relay, long now) {
     boolean mayBeDead = leader.equals(lostLeader) && electionEndNanos - now > 0;
-    prefer(relay != null && isSuspect(leader, now) && !mayBeDead ? relay.relay() : leader);
+    // After several timeouts, one attempt at another silent server outlasts the suspicion.
+    boolean isSilent =
+        timeouts == Tuning.MAX_EXTENSIONS
+            ? suspectUntil.containsKey(leader)
+            : isSuspect(leader, now);
+    prefer(relay != null && isSilent && !mayBeDead ? relay.relay() : leader);
     return ++redirects <= PROMPT_REDIRECTS ? 0 : failed();
   }
 

@@ -36,6 +36,20 @@ class LeaderFinderTest {
   }
 
   @Test
+  void aSilentLeaderIsReachedThroughARelayHoweverLongOtherSilentServersHaveTaken() {
+    LeaderFinder three = new LeaderFinder(List.of(ONE, OTHER, THIRD), Tuning.DEFAULT);
+    three.timedOut(ONE, 0);
+    three.timedOut(OTHER, 3 * SILENCE);
+
+    three.redirected(ONE, THIRD, 3 * SILENCE);
+    assertThat(three.next(3 * SILENCE)).isEqualTo(THIRD.relay());
+
+    three.found();
+    three.redirected(ONE, THIRD, 100 * SILENCE);
+    assertThat(three.next(100 * SILENCE)).as("in a later failover").isEqualTo(ONE);
+  }
+
+  @Test
   void backoffGrowsWhileNoServerResponds() {
     for (int i = 0; i < 20; i++) {
       finder.next(0);
