@@ -280,6 +280,11 @@ final class ScriptedTransport implements Transport {
     /** Like {@link #seeSlowMessage}, with the watch on this session's connection. */
     void fallBehindSlowMessage() {
       seeSlowMessage();
+      displace();
+    }
+
+    /** Asks the session to move to another connection. */
+    void displace() {
       moveSession.run();
     }
 

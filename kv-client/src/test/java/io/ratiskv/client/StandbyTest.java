@@ -259,6 +259,43 @@ class StandbyTest implements Connection.Owner {
   }
 
   @Test
+  void aBusyNewLeaderKeepsItsConnectionIfTheAnnouncersIsOlderThanTheFailure() {
+    start();
+    respond();
+    hasWatch = true;
+    after(30);
+    Map<Endpoint, Session> rechecks = after(1);
+    rechecks.get(N3).reply(welcome(N3, N1, 1));
+    after(0.6);
+    rechecks.get(N3).reply(welcome(N3, N2, 2));
+    Session next = after(0).get(N2);
+    deadline = now + TimeUnit.SECONDS.toNanos(5);
+
+    assertThat(after(4.5)).isEmpty();
+
+    assertThat(next.isCancelled()).isFalse();
+  }
+
+  @Test
+  void aRelayThatHangsRightAfterItHasConfirmedTheLeaderIsNotTriedAgain() {
+    hasLease = false;
+    create(N1, N2, N3);
+    after(0).get(N1).disconnect();
+    after(0.1).get(N2).reply(welcome(N2, N1, 1));
+    session = after(0).get(N2.relay());
+    session.reply(welcome(N1, N1, 1));
+    respond();
+    session.displace();
+    after(0).get(N2.relay()).reply(welcome(N1, N1, 1));
+    Session hung = after(0).get(N2.relay());
+
+    after(2.1);
+
+    assertThat(hung.isAbandoned()).isTrue();
+    assertThat(after(0.1)).containsOnlyKeys(N3);
+  }
+
+  @Test
   void anAnnouncementFromAnotherClusterIsIgnored() {
     start();
     ServerMessage.Builder foreign = welcome(N2, N2, 2).toBuilder();

@@ -1,5 +1,7 @@
 package io.ratiskv.client.internal.leader;
 
+import io.ratiskv.client.internal.net.Endpoint;
+
 /**
  * Pings the leader, and decides when to stop waiting for it. Silence alone does not distinguish a
  * hung leader from a slow one, or from a firewall that has dropped all connections. So a late
@@ -54,23 +56,15 @@ final class FailureDetector {
    *
    * @param hasStandbys whether the client keeps standby connections to other members
    */
-  boolean hasTimedOut(
-      Connection attempt, boolean hasStandbys, boolean isAnnounced, long deadlineNanos, long now) {
+  boolean hasTimedOut(Connection attempt, boolean hasStandbys, boolean isAnnounced, long now) {
     if (hasStandbys && attempt.isBehindSlowMessage()) {
       // Each of three round trips waits in the link's queue. If the server has failed meanwhile,
       // the others announce its successor.
       return attempt.isSilentFor(tuning.stallNanos(), now);
     }
-    if (isAnnounced && probes.hasMissedRecheck(attempt, now)) {
-      return true;
-    }
     int extensions = finder.timeouts();
     if (probes.isConnected(attempt.endpoint())) {
-      // A firewall may have dropped this connection, but not that of the server that announced it.
-      boolean mayBeDropped =
-          !attempt.endpoint().isRelay() && !probes.hasResponse(Welcomes::isLeader);
-      boolean isUrgent = mayBeDropped && deadlineNanos - now <= tuning.silenceNanos();
-      extensions += isAnnounced && !isUrgent ? Tuning.MAX_EXTENSIONS : 1;
+      extensions += isAnnounced ? Tuning.MAX_EXTENSIONS : 1;
       if (!isAnnounced) {
         recheckOnce(attempt.silentNanos(now), now);
       }
@@ -78,6 +72,21 @@ final class FailureDetector {
       extensions += Tuning.MAX_EXTENSIONS;
     }
     return attempt.isSilentFor(tuning.timeoutNanos(extensions), now);
+  }
+
+  /**
+   * Returns whether to give up the standby connection to an announced leader before its timeout.
+   * Call this only if a firewall may have dropped it, because a busy leader looks the same.
+   */
+  boolean seemsDropped(Connection attempt, long deadlineNanos, long now) {
+    Endpoint leader = attempt.endpoint();
+    if (leader.isRelay() || !probes.isConnected(leader) || attempt.isBehindSlowMessage()) {
+      return false;
+    }
+    boolean isUrgent =
+        deadlineNanos - now <= tuning.silenceNanos() && !probes.hasResponse(Welcomes::isLeader);
+    return probes.hasMissedRecheck(attempt, now)
+        || (isUrgent && attempt.isSilentFor(tuning.timeoutNanos(finder.timeouts() + 1), now));
   }
 
   /** Judges the leader, given the earliest deadline of the pending calls. */

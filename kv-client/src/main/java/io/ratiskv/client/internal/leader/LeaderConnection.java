@@ -392,15 +392,9 @@ public final class LeaderConnection {
             connection, hasLease && !present.endpoint().isRelay(), deadlineNanos, now);
       }
       checkLeader(connection, deadlineNanos, now);
-    } else if (connection != null
-        && detector.hasTimedOut(
-            connection,
-            plan.hasStandbysBeside(connection),
-            announcer != null,
-            deadlineNanos,
-            now)) {
+    } else if (connection != null && hasTimedOut(connection, deadlineNanos, now)) {
       finder.timedOut(connection.endpoint(), now);
-      if (announcer != null && !announcer.equals(connection.endpoint().direct())) {
+      if (announcer != null && !announcer.direct().equals(connection.endpoint().direct())) {
         // Its connection has just worked, unlike those to the other servers.
         finder.prefer(announcer);
       }
@@ -412,6 +406,15 @@ public final class LeaderConnection {
     outage.warnAfter(tuning.stallNanos(), now);
     planProbes(now);
     probes.check(now);
+  }
+
+  private boolean hasTimedOut(Connection attempt, long deadlineNanos, long now) {
+    Connection former = last;
+    // If one drop had silenced both leaders, an older connection could not have announced anything.
+    boolean mayBeDropped =
+        announcer != null && former != null && probes.hasConnectedSince(announcer, former);
+    return (mayBeDropped && detector.seemsDropped(attempt, deadlineNanos, now))
+        || detector.hasTimedOut(attempt, plan.hasStandbysBeside(attempt), announcer != null, now);
   }
 
   private void checkLeader(Connection leader, long deadlineNanos, long now) {

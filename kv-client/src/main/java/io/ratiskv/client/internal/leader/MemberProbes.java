@@ -43,6 +43,9 @@ final class MemberProbes {
     /** The last response; null if there was none, or if a failure has followed. */
     private @Nullable Welcome welcome;
 
+    /** When the first response since the last failure arrived. */
+    private long connectedNanos;
+
     private double pause;
     private long dueNanos;
 
@@ -155,6 +158,9 @@ final class MemberProbes {
       return false;
     }
     from.setReady(welcome, now);
+    if (member.welcome == null) {
+      member.connectedNanos = from.messageNanos();
+    }
     member.welcome = welcome;
     finder.add(from.endpoint().direct());
     if (isStandby) {
@@ -191,6 +197,14 @@ final class MemberProbes {
   boolean isConnected(Endpoint server) {
     Member member = members.get(server.direct());
     return member != null && member.welcome != null;
+  }
+
+  /** Returns whether the connection to a server is newer than a stream's last message. */
+  boolean hasConnectedSince(Endpoint server, Connection stream) {
+    Member member = members.get(server);
+    return member != null
+        && member.welcome != null
+        && member.connectedNanos - stream.messageNanos() > 0;
   }
 
   /**
