@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the peers side by side; see README.md. Usage: bench.sh build | cells TARGET... | heavy TARGET... | report
+# Runs the peers side by side; see README.md. Usage: bench.sh build | cells TARGET... | turns TARGET... | heavy TARGET... | report
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 
@@ -59,7 +59,7 @@ drive() { # mode target round
   sweep
 }
 
-mode=${1:?build, cells, heavy or report}
+mode=${1:?build, cells, turns, heavy or report}
 shift
 mkdir -p "$DATA" "$(dirname "$OUT")"
 trap sweep EXIT
@@ -71,6 +71,17 @@ case $mode in
         drive cells "$target" "$round"
       done
     done
+    ;;
+  turns)
+    turns=$DATA/turns driver=0
+    : >"$turns"
+    for target in "$@"; do
+      mkdir -p "$DATA/$target"
+      EXTRA="--turns $ROUNDS --turn-file $turns --drivers $# --driver $driver --base-port $((23790 + 200 * driver)) $EXTRA" \
+        LOCK=$DATA/$target/lock DATA=$DATA/$target drive cells "$target" "$FIRST_ROUND" &
+      driver=$((driver + 1))
+    done
+    wait
     ;;
   heavy)
     for target in "$@"; do

@@ -83,6 +83,10 @@ public final class Main {
     } catch (Exception e) {
       e.printStackTrace();
       exit = 1;
+      if (options.containsKey("turn-file")) {
+        // The other drivers then fail too, instead of waiting for this one.
+        Files.deleteIfExists(Path.of(options.get("turn-file")));
+      }
     } finally {
       main.servers.close();
     }
@@ -92,6 +96,7 @@ public final class Main {
   // ---- workloads
 
   private void cells() throws Exception {
+    awaitTurn();
     boot(true);
     int keys = number("keys", 10_000);
     int valueSize = number("value", 128);
@@ -115,10 +120,29 @@ public final class Main {
               valueSize,
               number("append", 32),
               options.getOrDefault("dist", "uniform").equals("zipfian"));
-      cell(workload, concurrency, clientCount, warm, valueSize);
+      for (int turn = 0; turn < number("turns", 1); turn++) {
+        cell(workload, concurrency, clientCount, turn == 0 ? warm : 1, valueSize);
+        endTurn();
+        awaitTurn();
+      }
       warm = number("warm", 5);
     }
+    endTurn();
     closeClients();
+  }
+
+  /** Waits for the other drivers, if there are any. Their file has one byte per finished turn. */
+  private void awaitTurn() throws IOException, InterruptedException {
+    String file = options.get("turn-file");
+    while (file != null && Files.size(Path.of(file)) % number("drivers", 1) != number("driver", 0)) {
+      Thread.sleep(100);
+    }
+  }
+
+  private void endTurn() throws IOException {
+    if (options.containsKey("turn-file")) {
+      Files.write(Path.of(options.get("turn-file")), new byte[1], StandardOpenOption.APPEND);
+    }
   }
 
   private void cell(Workload workload, int concurrency, int clientCount, int warm, int valueSize)
