@@ -50,6 +50,9 @@ final class LeaderFinder {
   private @Nullable Endpoint hint;
   private @Nullable Endpoint lostLeader;
 
+  /** The leader that the last redirect of this outage led to; null if it led to a relay. */
+  private @Nullable Endpoint dialled;
+
   /** Until then, followers may name the lost leader only because they have not replaced it yet. */
   private long electionEndNanos;
 
@@ -181,12 +184,11 @@ final class LeaderFinder {
    */
   long redirected(Endpoint leader, @Nullable Endpoint relay, long now) {
     boolean mayBeDead = leader.equals(lostLeader) && electionEndNanos - now > 0;
-    // After several timeouts, one attempt at another silent server outlasts the suspicion.
+    // Attempts at other silent servers can outlast the suspicion.
     boolean isSilent =
-        timeouts == Tuning.MAX_EXTENSIONS
-            ? suspectUntil.containsKey(leader)
-            : isSuspect(leader, now);
+        isSuspect(leader, now) || (leader.equals(dialled) && suspectUntil.containsKey(leader));
     prefer(relay != null && isSilent && !mayBeDead ? relay.relay() : leader);
+    dialled = leader.equals(hint) ? leader : null;
     return ++redirects <= PROMPT_REDIRECTS ? 0 : failed();
   }
 
@@ -215,6 +217,7 @@ final class LeaderFinder {
   void found() {
     backoff.reset();
     redirects = 0;
+    dialled = null;
     timeouts = 0;
   }
 }

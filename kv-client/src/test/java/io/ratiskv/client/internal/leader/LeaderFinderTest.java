@@ -40,13 +40,16 @@ class LeaderFinderTest {
     LeaderFinder three = new LeaderFinder(List.of(ONE, OTHER, THIRD), Tuning.DEFAULT);
     three.timedOut(ONE, 0);
     three.timedOut(OTHER, 3 * SILENCE);
-
     three.redirected(ONE, THIRD, 3 * SILENCE);
-    assertThat(three.next(3 * SILENCE)).isEqualTo(THIRD.relay());
+    assertThat(three.next(3 * SILENCE)).as("all servers may have been down").isEqualTo(ONE);
+    three.timedOut(ONE, 6 * SILENCE);
+    three.timedOut(OTHER, 9 * SILENCE);
 
-    three.found();
-    three.redirected(ONE, THIRD, 100 * SILENCE);
-    assertThat(three.next(100 * SILENCE)).as("in a later failover").isEqualTo(ONE);
+    three.redirected(ONE, THIRD, 9 * SILENCE);
+    assertThat(three.next(9 * SILENCE)).isEqualTo(THIRD.relay());
+
+    three.redirected(ONE, THIRD, 12 * SILENCE);
+    assertThat(three.next(12 * SILENCE)).as("if the relay hangs").isEqualTo(ONE);
   }
 
   @Test
