@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Slow
 @ExtendWith(KvClusterExtension.class)
 class LockCommandTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   /** Starts three descendants: a pipeline, an orphan, and a daemon in a separate session. */
   private static final String CHILDREN =
@@ -71,7 +71,9 @@ class LockCommandTest {
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), Kv.class.getName()));
     command.addAll(List.of(arguments));
     ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
-    builder.environment().put(Endpoints.VARIABLE, String.join(",", cluster.endpoints()));
+    builder.environment().putAll(environment(cluster));
+    // On a busy machine, a new JVM can spend most of the default timeout loading classes.
+    builder.environment().put("KV_TIMEOUT", "1m");
     return builder;
   }
 
