@@ -101,40 +101,64 @@ public final class Main {
     int keys = number("keys", 10_000);
     int valueSize = number("value", 128);
     loadKeys(keys, valueSize, 64, 60);
-    int warm = number("first-warm", 8);
-    for (String cell : options.getOrDefault("cells", "put:64,get:64").split(",")) {
-      String[] parts = cell.split(":");
-      Workload.Mix mix = Workload.Mix.valueOf(parts[0].toUpperCase(Locale.ROOT));
-      int concurrency = Integer.parseInt(parts[1]);
-      int clientCount = parts.length > 2 ? Integer.parseInt(parts[2]) : number("clients", 3);
-      while (clients.size() < clientCount) {
-        Target client = cluster.open(clients.size(), true);
-        clients.add(client);
-        // Connects now, so that the cell does not measure a burst of new connections.
-        client.put(Workload.key("key-", 0), new byte[valueSize]).get(30, TimeUnit.SECONDS);
+    String[] cells = options.getOrDefault("cells", "put:64,get:64").split(",");
+    // A new load makes the JIT compilers start again, so each takes part in this warm-up.
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(number("warm-all-" + target, 0));
+    for (int i = 0; System.nanoTime() < end; i++) {
+      Cell cell = prepare(cells[i % cells.length], keys, valueSize);
+      try (Load load = new Load(used(cell), cell.workload(), cell.concurrency())) {
+        load.start();
+        Thread.sleep(3000);
+        load.stop(15_000);
       }
-      Workload workload =
-          new Workload(
-              mix,
-              keys,
-              valueSize,
-              number("append", 32),
-              options.getOrDefault("dist", "uniform").equals("zipfian"));
-      for (int turn = 0; turn < number("turns", 1); turn++) {
-        cell(workload, concurrency, clientCount, turn == 0 ? warm : 1, valueSize);
-        endTurn();
-        awaitTurn();
-      }
-      warm = number("warm", 5);
     }
     endTurn();
+    int warm = number("first-warm", 8);
+    for (String name : cells) {
+      for (int turn = 0; turn < number("turns", 1); turn++) {
+        awaitTurn();
+        cell(prepare(name, keys, valueSize), warm, valueSize);
+        endTurn();
+        warm = number("warm", 5);
+      }
+    }
+    // Stopping the servers would disturb the others' last turns.
+    awaitTurn();
+    endTurn();
     closeClients();
+  }
+
+  private record Cell(Workload workload, int concurrency, int clientCount) {}
+
+  private Cell prepare(String name, int keys, int valueSize) throws Exception {
+    String[] parts = name.split(":");
+    Workload.Mix mix = Workload.Mix.valueOf(parts[0].toUpperCase(Locale.ROOT));
+    int clientCount = parts.length > 2 ? Integer.parseInt(parts[2]) : number("clients", 3);
+    while (clients.size() < clientCount) {
+      Target client = cluster.open(clients.size(), true);
+      clients.add(client);
+      // Connects now, so that the cell does not measure a burst of new connections.
+      client.put(Workload.key("key-", 0), new byte[valueSize]).get(30, TimeUnit.SECONDS);
+    }
+    Workload workload =
+        new Workload(
+            mix,
+            keys,
+            valueSize,
+            number("append", 32),
+            options.getOrDefault("dist", "uniform").equals("zipfian"));
+    return new Cell(workload, Integer.parseInt(parts[1]), clientCount);
+  }
+
+  private List<Target> used(Cell cell) {
+    return clients.subList(0, Math.min(cell.clientCount(), cell.concurrency()));
   }
 
   /** Waits for the other drivers, if there are any. Their file has one byte per finished turn. */
   private void awaitTurn() throws IOException, InterruptedException {
     String file = options.get("turn-file");
-    while (file != null && Files.size(Path.of(file)) % number("drivers", 1) != number("driver", 0)) {
+    int drivers = number("drivers", 1);
+    while (file != null && Files.size(Path.of(file)) % drivers != number("driver", 0)) {
       Thread.sleep(100);
     }
   }
@@ -145,10 +169,11 @@ public final class Main {
     }
   }
 
-  private void cell(Workload workload, int concurrency, int clientCount, int warm, int valueSize)
-      throws Exception {
+  private void cell(Cell cell, int warm, int valueSize) throws Exception {
     int measure = number("measure", 10);
-    List<Target> used = clients.subList(0, Math.min(clientCount, concurrency));
+    Workload workload = cell.workload();
+    int concurrency = cell.concurrency();
+    List<Target> used = used(cell);
     try (Load load = new Load(used, workload, concurrency)) {
       load.start();
       Thread.sleep(warm * 1000L);
