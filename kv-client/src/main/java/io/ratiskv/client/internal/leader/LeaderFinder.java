@@ -50,9 +50,6 @@ final class LeaderFinder {
   private @Nullable Endpoint hint;
   private @Nullable Endpoint lostLeader;
 
-  /** The leader that the last redirect of this outage led to; null if it led to a relay. */
-  private @Nullable Endpoint dialled;
-
   /** Until then, followers may name the lost leader only because they have not replaced it yet. */
   private long electionEndNanos;
 
@@ -184,11 +181,7 @@ final class LeaderFinder {
    */
   long redirected(Endpoint leader, @Nullable Endpoint relay, long now) {
     boolean mayBeDead = leader.equals(lostLeader) && electionEndNanos - now > 0;
-    // Attempts at other silent servers can outlast the suspicion.
-    boolean isSilent =
-        isSuspect(leader, now) || (leader.equals(dialled) && suspectUntil.containsKey(leader));
-    prefer(relay != null && isSilent && !mayBeDead ? relay.relay() : leader);
-    dialled = leader.equals(hint) ? leader : null;
+    prefer(relay != null && isSuspect(leader, now) && !mayBeDead ? relay.relay() : leader);
     return ++redirects <= PROMPT_REDIRECTS ? 0 : failed();
   }
 
@@ -217,7 +210,6 @@ final class LeaderFinder {
   void found() {
     backoff.reset();
     redirects = 0;
-    dialled = null;
     timeouts = 0;
   }
 }

@@ -36,23 +36,6 @@ class LeaderFinderTest {
   }
 
   @Test
-  void aSilentLeaderIsReachedThroughARelayHoweverLongOtherSilentServersHaveTaken() {
-    LeaderFinder three = new LeaderFinder(List.of(ONE, OTHER, THIRD), Tuning.DEFAULT);
-    three.timedOut(ONE, 0);
-    three.timedOut(OTHER, 3 * SILENCE);
-    three.redirected(ONE, THIRD, 3 * SILENCE);
-    assertThat(three.next(3 * SILENCE)).as("all servers may have been down").isEqualTo(ONE);
-    three.timedOut(ONE, 6 * SILENCE);
-    three.timedOut(OTHER, 9 * SILENCE);
-
-    three.redirected(ONE, THIRD, 9 * SILENCE);
-    assertThat(three.next(9 * SILENCE)).isEqualTo(THIRD.relay());
-
-    three.redirected(ONE, THIRD, 12 * SILENCE);
-    assertThat(three.next(12 * SILENCE)).as("if the relay hangs").isEqualTo(ONE);
-  }
-
-  @Test
   void backoffGrowsWhileNoServerResponds() {
     for (int i = 0; i < 20; i++) {
       finder.next(0);
