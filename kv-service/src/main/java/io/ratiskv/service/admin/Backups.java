@@ -19,6 +19,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,16 +62,24 @@ final class Backups {
     DaemonThreads.named("kv-backup")
         .newThread(
             () -> {
+              Throwable failure;
               try {
-                send(snapshot, out, changes, onSent);
+                failure = send(snapshot, out, changes, onSent);
               } finally {
+                // The receiver may request its next backup as soon as this stream ends.
                 busy.set(false);
+              }
+              if (failure == null) {
+                out.onCompleted();
+              } else {
+                out.onError(failure);
               }
             })
         .start();
   }
 
-  private static void send(
+  /** Returns the error with which the stream must end, or null if all parts were sent. */
+  private static @Nullable Throwable send(
       CompletableFuture<SnapshotContent.Source> snapshot,
       ServerCallStreamObserver<BackupPart> out,
       Semaphore changes,
@@ -83,18 +92,16 @@ final class Backups {
       if (!out.isCancelled()) {
         onSent.run();
       }
-      out.onCompleted();
+      return null;
     } catch (CancellationException e) {
-      out.onError(Status.CANCELLED.asRuntimeException());
+      return Status.CANCELLED.asRuntimeException();
     } catch (Exception e) {
       Throwable cause = e instanceof ExecutionException ? e.getCause() : e;
       if (cause instanceof StatusRuntimeException) {
-        out.onError(cause);
-      } else {
-        LOG.warn("could not send a backup", cause);
-        out.onError(
-            retryable("the snapshot could not be taken or sent. Check the leader's log and retry"));
+        return cause;
       }
+      LOG.warn("could not send a backup", cause);
+      return retryable("the snapshot could not be taken or sent. Check the leader's log and retry");
     }
   }
 

@@ -1,9 +1,14 @@
 package io.ratiskv.service.admin;
 
+import static java.util.concurrent.CompletableFuture.allOf;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.BackupPart;
 import io.ratiskv.statemachine.SnapshotContent;
+import java.io.InputStream;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -24,16 +29,41 @@ class BackupsTest {
     backups.send(() -> snapshot, call, sent::incrementAndGet);
     Call second = new Call();
     backups.send(() -> snapshot, second, sent::incrementAndGet);
-    assertThat(second.failure.get(30, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.ABORTED);
+    assertThat(second.end.get(30, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.ABORTED);
 
     call.cancel();
-    assertThat(call.failure.get(30, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.CANCELLED);
+    assertThat(call.end.get(30, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.CANCELLED);
     assertThat(snapshot).isCancelled();
     assertThat(sent).hasValue(0);
   }
 
+  @Test
+  void theNextBackupCanStartAsSoonAsThePreviousOneHasEnded() throws Exception {
+    SnapshotContent.Source empty =
+        () -> new SnapshotContent(1, OptionalLong.empty(), InputStream.nullInputStream());
+    Call unreadable = new Call();
+    Call second = new Call();
+    Call third = new Call();
+    // These stages run on the thread that ends the stream, before it does anything else.
+    var secondStart =
+        unreadable.end.thenRun(
+            () -> backups.send(() -> completedFuture(empty), second, sent::incrementAndGet));
+    var thirdStart =
+        second.end.thenRun(
+            () -> backups.send(() -> completedFuture(empty), third, sent::incrementAndGet));
+
+    backups.send(
+        () -> failedFuture(Status.UNAVAILABLE.asRuntimeException()),
+        unreadable,
+        sent::incrementAndGet);
+
+    assertThat(third.end.get(30, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.OK);
+    assertThat(allOf(secondStart, thirdStart)).succeedsWithin(30, TimeUnit.SECONDS);
+    assertThat(sent).hasValue(2);
+  }
+
   private static final class Call extends ServerCallStreamObserver<BackupPart> {
-    private final CompletableFuture<Status> failure = new CompletableFuture<>();
+    private final CompletableFuture<Status> end = new CompletableFuture<>();
     private Runnable onCancel = () -> {};
     private volatile boolean cancelled;
 
@@ -54,14 +84,16 @@ class BackupsTest {
 
     @Override
     public void onError(Throwable cause) {
-      failure.complete(Status.fromThrowable(cause));
+      end.complete(Status.fromThrowable(cause));
     }
 
     @Override
     public void onNext(BackupPart part) {}
 
     @Override
-    public void onCompleted() {}
+    public void onCompleted() {
+      end.complete(Status.OK);
+    }
 
     @Override
     public boolean isReady() {
