@@ -12,7 +12,6 @@ from contextlib import ExitStack
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-import plot  # noqa: E402
 from background import VALUE_BYTES, Events  # noqa: E402
 from clusters import HERE, SERVERS, Etcd, Ours  # noqa: E402
 
@@ -52,18 +51,24 @@ def in_turns(clusters, load):
 
 def sizes():
     say("GB", "call", "Ratis KV", "etcd")
-    series = {}
     for gigabytes in (args.scale * each for each in args.gigabytes):
         keys = int(gigabytes * GB / (KEY_BYTES + 1024))
         with ours("rocksdb") as kv, Etcd(args.work, 24100, cap_bytes(), args.jetcd) as etcd:
-            kv.start_with(keys, 1024)
+            kv.write_backup(args.work / "backup", keys, 1024)
+            restore(kv, args.work / "backup")
+            (args.work / "backup").unlink()
             etcd.start_with(keys, 1024)
+            os.sync()
             for call, results in compare(kv, etcd, keys):
                 say(gigabytes, call, *map(text, results))
-                for store, result in zip(["Ratis KV", "etcd"], results):
-                    series.setdefault((store, call), []).append((gigabytes, result["rate"]))
             say(gigabytes, "memory kills", kv.kills(), etcd.kills())
-    (args.work / "data-size.svg").write_text(plot.svg(series))
+            if args.recovery:
+                etcd.stop(how=signal.SIGKILL)
+                shutil.rmtree(etcd.dir / "data")
+                os.sync()
+                for _ in range(args.rounds):
+                    rejoin(kv, keys, 1024, args.rate)
+                    restarts(kv, keys, 1024)
 
 
 def compare(kv, etcd, keys):
@@ -155,9 +160,9 @@ def compare_writes(clusters, memory, keys):
     say("overwrites", *map(text, in_turns(clusters, f"put 64 {keys} 100")))
 
 
-def rejoin(kv, keys):
+def rejoin(kv, keys, value_bytes=100, rate=2000):
     """Replaces a server under load. If that takes too long, the server stays stopped until the next call."""
-    kv.ask(f"put 4096 {keys} 100 2000")
+    kv.ask(f"put 4096 {keys} {value_bytes} {rate}")
     time.sleep(10)
     kv.ask("report")
     time.sleep(20)
@@ -213,10 +218,10 @@ def writes(kv, keys):
     say("lost leases", kv.ask("release")["errors"])
 
 
-def restarts(kv, keys):
+def restarts(kv, keys, value_bytes=100):
     for name, how in ("a clean stop", signal.SIGTERM), ("kill -9", signal.SIGKILL):
         for which, servers in ("one server", [2]), ("all servers", SERVERS):
-            kv.ask(f"put 64 {keys} 100")
+            kv.ask(f"put 64 {keys} {value_bytes}")
             time.sleep(15)
             kv.stop(*servers, how=how)
             kv.start(*servers)
@@ -296,7 +301,8 @@ parser.add_argument("--jetcd", type=Path, default=HERE.parent / "stores/peers/et
 parser.add_argument("--baseline", type=Path, help="hot, heal, background: another archive to compare with")
 parser.add_argument("--rejoin-minutes", type=float, default=60, help="heal, large: when to give up a rejoin")
 parser.add_argument("--stores", nargs="+", choices=STORES, default=STORES, help="background: the engines, and etcd")
-parser.add_argument("--rate", type=int, default=1000, help="background: calls per second")
+parser.add_argument("--rate", type=int, default=1000, help="background, and the rejoins of sizes: calls per second")
+parser.add_argument("--recovery", action="store_true", help="sizes: also measure rejoins and restarts")
 parser.add_argument("--fsync-delay", type=float, default=0, help="background: milliseconds added to each fsync")
 parser.add_argument("--jobs", type=int, default=1_000_000, help="queue: the number of jobs")
 parser.add_argument("--workers", type=int, default=64, help="queue: the number of workers")
