@@ -656,7 +656,7 @@
                   <fileset dir="." includes="*.md,docs/**/*.md,examples/*.md"/>
                 </copy>
                 <copy todir="${project.build.directory}/manual/resources">
-                  <fileset dir="." includes="LICENSE,NOTICE,docs/*.png,docs/*.svg,examples/**/*.java,examples/*.py"/>
+                  <fileset dir="." includes="LICENSE,NOTICE,docs/*.png,examples/**/*.java,examples/*.py"/>
                   <!-- The README links to classes and tests of the core. -->
                   <fileset dir="." includes="kv-*/src/main/java/**,integration-tests/src/test/java/io/ratiskv/it/*IT.java"/>
                 </copy>
