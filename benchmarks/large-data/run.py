@@ -299,7 +299,7 @@ parser.add_argument("--seconds", type=float, default=10, help="length of a measu
 parser.add_argument("--gigabytes", type=float, nargs="+", default=[0.25, 2, 6], help="sizes, background: the data sizes")
 parser.add_argument("--jetcd", type=Path, default=HERE.parent / "stores/peers/etcd/target/lib", help="sizes, background: jetcd's jars")
 parser.add_argument("--baseline", type=Path, help="hot, heal, background: another archive to compare with")
-parser.add_argument("--rejoin-minutes", type=float, default=60, help="heal, large: when to give up a rejoin")
+parser.add_argument("--rejoin-minutes", type=float, default=60, help="sizes, heal, large: when to give up a rejoin")
 parser.add_argument("--stores", nargs="+", choices=STORES, default=STORES, help="background: the engines, and etcd")
 parser.add_argument("--rate", type=int, default=1000, help="background, and the rejoins of sizes: calls per second")
 parser.add_argument("--recovery", action="store_true", help="sizes: also measure rejoins and restarts")
