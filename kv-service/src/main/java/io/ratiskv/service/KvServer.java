@@ -2,6 +2,7 @@ package io.ratiskv.service;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.protocol.DirectMemory;
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.RatisVersion;
@@ -10,6 +11,7 @@ import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.admin.RatisTools;
+import io.ratiskv.service.bootstrap.CopyCheck;
 import io.ratiskv.service.bootstrap.FirstStart;
 import io.ratiskv.service.bootstrap.MembershipWatch;
 import io.ratiskv.service.bootstrap.Rejoin;
@@ -242,9 +244,12 @@ public final class KvServer implements AutoCloseable {
       context.status().accept("reading data");
       RaftConfig ratis = RatisMapping.config(config, context.security());
       directory.prepareRaft(ratis.self(), ratis.members(), ratis.storage(), steps);
+      AddressBook addresses =
+          AddressBook.of(ratis.self(), ratis.members(), directory.storedMembers(ratis.self()));
+      CopyCheck.run(config, directory.incarnation(), addresses, context.security());
       rejoin.check(directory);
       PeerGate gate = new PeerGate(context.hooks().isConnected());
-      raft = new RatisServer(ratis, directory, gate, steps, context.fatal());
+      raft = new RatisServer(ratis, directory, addresses, gate, steps, context.fatal());
       raft.start();
       directory.update(directory.incarnation().asRunning());
       MembershipWatch membership =

@@ -1,5 +1,6 @@
 package io.ratiskv.ratis.server;
 
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.AppliedIndices;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.election.Standing;
@@ -24,9 +25,11 @@ import org.apache.ratis.server.RaftServer;
 public final class RaftMembership {
   private final ClientId clientId = ClientId.randomId();
   private final RaftServer.Division division;
+  private final AddressBook addresses;
 
-  RaftMembership(RaftServer.Division division) {
+  RaftMembership(RaftServer.Division division, AddressBook addresses) {
     this.division = division;
+    this.addresses = addresses;
   }
 
   /** Returns the members, sorted by id. */
@@ -34,9 +37,8 @@ public final class RaftMembership {
     return members(division.getRaftConf());
   }
 
-  private static List<Peer> members(RaftConfiguration configuration) {
-    return configuration.getCurrentPeers().stream()
-        .map(Peer::of)
+  private List<Peer> members(RaftConfiguration configuration) {
+    return addresses.current(configuration).stream()
         .sorted(Comparator.comparing(Peer::id))
         .toList();
   }
@@ -73,6 +75,14 @@ public final class RaftMembership {
    * @param from the expected current members; if the actual ones differ, nothing is changed
    */
   public CompletableFuture<?> change(List<Peer> from, List<Peer> to) {
+    for (Peer member : to) {
+      if (AddressBook.isUnknown(member)) {
+        return CompletableFuture.failedFuture(
+            AdminFailures.refused(
+                "the cluster has new addresses, but the servers setting of %s lacks %s. Add it, and restart that server"
+                    .formatted(division.getId(), member.id())));
+      }
+    }
     SetConfigurationRequest request =
         new SetConfigurationRequest(
             clientId,

@@ -4,6 +4,7 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Leader;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerStatus;
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.Lifecycle;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.Raft;
@@ -33,7 +34,6 @@ import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.LeaderNotReadyException;
 import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
@@ -59,6 +59,7 @@ public final class RatisRaft implements Raft {
   private final ClientId clientId = ClientId.randomId();
 
   final RaftServer.Division division;
+  final AddressBook addresses;
 
   /** Measured by {@link RaftHealth}. */
   volatile long roundTripNanos;
@@ -70,10 +71,16 @@ public final class RatisRaft implements Raft {
   private final LifecycleTracker lifecycle;
 
   /** Wraps a division that has just started and runs a {@link KvStateMachine}. */
-  public RatisRaft(RaftServer.Division division) {
+  RatisRaft(RaftServer.Division division, AddressBook addresses) {
     this.division = division;
-    this.membership = new RaftMembership(division);
+    this.addresses = addresses;
+    this.membership = new RaftMembership(division, addresses);
     this.lifecycle = new LifecycleTracker(this);
+  }
+
+  /** Wraps such a division, of a server that always uses the stored addresses. */
+  public RatisRaft(RaftServer.Division division) {
+    this(division, AddressBook.STORED);
   }
 
   /** Returns this server's id. */
@@ -128,10 +135,10 @@ public final class RatisRaft implements Raft {
     if (id == null) {
       return null;
     }
-    RaftPeer peer = division.getRaftConf().getPeer(id);
+    Peer peer = addresses.all(division.getRaftConf()).get(id.toString());
     return Leader.newBuilder()
         .setServer(id.toString())
-        .setEndpoint(peer == null ? "" : peer.getClientAddress())
+        .setEndpoint(peer == null ? "" : peer.client())
         .setTerm(info.getCurrentTerm())
         .build();
   }
@@ -139,9 +146,7 @@ public final class RatisRaft implements Raft {
   @Override
   public SortedMap<String, String> endpoints() {
     SortedMap<String, String> members = new TreeMap<>();
-    for (RaftPeer peer : division.getRaftConf().getAllPeers()) {
-      members.put(peer.getId().toString(), peer.getClientAddress());
-    }
+    addresses.all(division.getRaftConf()).forEach((id, peer) -> members.put(id, peer.client()));
     return members;
   }
 
@@ -208,10 +213,6 @@ public final class RatisRaft implements Raft {
     return Standing.in(division.getRaftConf(), division.getId()).stays();
   }
 
-  private boolean isSelf(RaftPeer peer) {
-    return peer.getId().equals(division.getId());
-  }
-
   /** Returns the servers that this leader replicates to, including any that is being added. */
   List<ServerRpcProto> followers() {
     return Quorum.followers(division);
@@ -257,9 +258,9 @@ public final class RatisRaft implements Raft {
     return new Lead(
         term,
         committed,
-        members.getCurrentPeers().stream()
-            .filter(peer -> !isSelf(peer))
-            .map(peer -> new Voter(peer.getId().toString(), peer.getClientAddress()))
+        addresses.current(members).stream()
+            .filter(peer -> !peer.id().equals(id()))
+            .map(peer -> new Voter(peer.id(), peer.client()))
             .toList());
   }
 

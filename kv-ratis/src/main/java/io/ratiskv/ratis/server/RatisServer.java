@@ -1,5 +1,6 @@
 package io.ratiskv.ratis.server;
 
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RaftConfig;
@@ -62,12 +63,18 @@ public final class RatisServer implements Closeable {
    * Creates a server that waits for {@link #start}.
    *
    * @param directory the data directory, whose files must have been checked
+   * @param addresses the addresses of the members
    * @param gate closed when this server stops or fails
    * @param steps tracks imports and snapshot transfers
    * @param fatal called when the server must halt because of a failure. The gate is closed first
    */
   public RatisServer(
-      RaftConfig config, DataDirectory directory, PeerGate gate, LongSteps steps, Fatal fatal)
+      RaftConfig config,
+      DataDirectory directory,
+      AddressBook addresses,
+      PeerGate gate,
+      LongSteps steps,
+      Fatal fatal)
       throws IOException {
     this.group = directory.incarnation().raftGroup();
     this.gate = gate;
@@ -77,7 +84,7 @@ public final class RatisServer implements Closeable {
     RaftSettings.apply(properties, config.segmentBytes());
     RaftSettings.electionTimeout(properties, config.electionTimeout());
     RaftSettings.storage(properties, directory.raft());
-    this.ports = new RaftPorts(config.peerPort(), config.adminPort(), gate);
+    this.ports = new RaftPorts(config.peerPort(), config.adminPort(), gate, addresses);
     Parameters parameters = ports.configure(properties);
     FormerCluster.Watch watch = new FormerCluster.Watch(config.self(), group, formerCluster::set);
     GrpcConfigKeys.Server.setServicesCustomizer(
@@ -107,7 +114,10 @@ public final class RatisServer implements Closeable {
             // The default, FORMAT, fails if the directory already exists.
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();
-    if (directory.incarnation().status() != Incarnation.Status.JOINED) {
+    if (addresses.hasClusterMoved()) {
+      // Ratis keeps the first address that it gets for an id, and is about to read the stored ones.
+      server.getServerRpc().addRaftPeers(addresses.atStart().stream().map(Peer::raftPeer).toList());
+    } else if (directory.incarnation().status() != Incarnation.Status.JOINED) {
       ports.links.addresses.prefer(server, config.members().stream().map(Peer::raftPeer).toList());
     }
   }
@@ -154,7 +164,7 @@ public final class RatisServer implements Closeable {
 
   /** Returns the service's view of the running server. */
   public RatisRaft raft() throws IOException {
-    return new RatisRaft(server.getDivision(group));
+    return new RatisRaft(server.getDivision(group), ports.addresses);
   }
 
   /** Sets what executes the requests of Ratis's tools. Until then, they can only show the group. */

@@ -1,6 +1,8 @@
 package io.ratiskv.ratis.server;
 
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.ConnectionFailures;
+import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.Waiting;
 import io.ratiskv.ratis.server.election.FastFailover;
 import io.ratiskv.statemachine.DaemonThreads;
@@ -9,7 +11,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
@@ -20,6 +21,7 @@ public final class UnreachablePeers {
   private static final int CONNECT_MILLIS = 500;
 
   private final RaftServer.Division division;
+  private final AddressBook addresses;
 
   /** The peers that a thread is currently probing. */
   private final Set<RaftPeerId> probing = ConcurrentHashMap.newKeySet();
@@ -30,8 +32,8 @@ public final class UnreachablePeers {
   private Waiting waiting = new Waiting(line -> {});
 
   public UnreachablePeers(RatisRaft raft) {
-
     this.division = raft.division;
+    this.addresses = raft.addresses;
   }
 
   /**
@@ -41,8 +43,8 @@ public final class UnreachablePeers {
   public void check() {
     DivisionInfo info = division.getInfo();
     if (!info.isLeader() && info.getLeaderId() == null) {
-      division.getRaftConf().getCurrentPeers().stream()
-          .filter(peer -> !peer.getId().equals(division.getId()))
+      addresses.current(division.getRaftConf()).stream()
+          .filter(peer -> !peer.id().equals(division.getId().toString()))
           .forEach(this::ask);
       if (!reasons.isEmpty()) {
         waiting.say(division.getId() + " knows no leader, and can't reach", reasons, "");
@@ -53,25 +55,26 @@ public final class UnreachablePeers {
     waiting = new Waiting(line -> {});
   }
 
-  private void ask(RaftPeer peer) {
-    if (probing.add(peer.getId())) {
-      DaemonThreads.named(division.getId() + "-asks-" + peer.getId())
+  private void ask(Peer peer) {
+    RaftPeerId id = RaftPeerId.valueOf(peer.id());
+    if (probing.add(id)) {
+      DaemonThreads.named(division.getId() + "-asks-" + id)
           .newThread(
               () -> {
-                String name = peer.getId() + " at " + peer.getAddress();
+                String name = id + " at " + peer.raft();
                 try {
                   FastFailover.connect(peer, CONNECT_MILLIS);
                   // Skip the pre-vote if this log is empty: peers with empty logs would grant it,
                   // and postpone their own elections each time.
                   if (FastFailover.lastOf(division) != null) {
                     // Uses the connection of Ratis's vote requests, so it fails as they do.
-                    var unused = FastFailover.ask(division, peer.getId());
+                    var unused = FastFailover.ask(division, id);
                   }
                   reasons.remove(name);
                 } catch (IOException | RuntimeException e) {
                   reasons.put(name, ConnectionFailures.reason(e));
                 } finally {
-                  probing.remove(peer.getId());
+                  probing.remove(id);
                 }
               })
           .start();

@@ -349,6 +349,14 @@ public final class DataDirectory implements AutoCloseable {
         .containsKey(incarnation.server().server());
   }
 
+  /**
+   * Returns the members for {@link io.ratiskv.ratis.AddressBook#of}. Call it after {@link
+   * #prepareRaft}, before Ratis opens the data.
+   */
+  public List<List<Peer>> storedMembers(Peer self) throws IOException {
+    return StoredMembers.read(raftDirectory(), self);
+  }
+
   /** Returns the directory of this server's Raft group, which may be absent. */
   RaftDirectory raftDirectory() {
     return RaftDirectory.in(root, incarnation);

@@ -1,6 +1,8 @@
 package io.ratiskv.ratis.server.election;
 
 import io.ratiskv.protocol.HostNames;
+import io.ratiskv.ratis.AddressBook;
+import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.statemachine.DaemonThreads;
 import java.io.IOException;
@@ -50,13 +52,15 @@ public final class FastFailover {
   private static final int CONNECT_MILLIS = 500;
 
   private final PeerGate gate;
+  private final AddressBook addresses;
 
   /** Whether a thread is checking the leader. A leader's two streams close at the same time. */
   private final AtomicBoolean busy = new AtomicBoolean();
 
   /** Creates a failover that never replaces a leader that the gate blocks. */
-  public FastFailover(PeerGate gate) {
+  public FastFailover(PeerGate gate, AddressBook addresses) {
     this.gate = gate;
+    this.addresses = addresses;
   }
 
   /** Checks the leader in the background. Call it when a replication stream from it closes. */
@@ -80,7 +84,7 @@ public final class FastFailover {
     try {
       for (int i = 0; i < CHECKS && follows(division, leader); i++) {
         Thread.sleep(CHECK_DELAY_MILLIS);
-        if (hasExited(division.getRaftConf().getPeer(leader))) {
+        if (hasExited(addresses.all(division.getRaftConf()).get(leader.toString()))) {
           TermIndex last = lastOf(division);
           if (last != null
               && isBestCandidate(division, leader, last)
@@ -113,7 +117,7 @@ public final class FastFailover {
   }
 
   /** Returns whether the leader's host refuses connections to its peer port. */
-  private static boolean hasExited(@Nullable RaftPeer leader) {
+  private static boolean hasExited(@Nullable Peer leader) {
     try {
       if (leader != null) {
         connect(leader, CONNECT_MILLIS);
@@ -206,9 +210,9 @@ public final class FastFailover {
    *
    * @throws ConnectException if the connection is refused
    */
-  public static void connect(RaftPeer peer, int timeoutMillis) throws IOException {
+  public static void connect(Peer peer, int timeoutMillis) throws IOException {
     try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-      socket.connect(HostNames.addresses(peer.getAddress()).get(0), timeoutMillis);
+      socket.connect(HostNames.addresses(peer.raft()).get(0), timeoutMillis);
     }
   }
 }

@@ -1,5 +1,7 @@
 package io.ratiskv.ratis.server.replication;
 
+import io.ratiskv.ratis.AddressBook;
+import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.settings.Timeouts;
 import io.ratiskv.statemachine.DaemonThreads;
 import java.io.IOException;
@@ -32,9 +34,14 @@ public final class PeerLinks {
 
   public final PeerAddresses addresses = new PeerAddresses();
 
+  private final AddressBook members;
   private final Map<RaftPeerId, PeerLink> links = new ConcurrentHashMap<>();
   private final Set<RaftPeerId> pinging = ConcurrentHashMap.newKeySet();
   private long checkedNanos = System.nanoTime();
+
+  public PeerLinks(AddressBook members) {
+    this.members = members;
+  }
 
   /** Returns the link to a peer. Thread-safe. */
   public PeerLink to(RaftPeerId peer) {
@@ -50,7 +57,9 @@ public final class PeerLinks {
    */
   public void check(RaftServer.Division division, Collection<RaftPeer> joining) {
     Map<RaftPeerId, RaftPeer> peers = new HashMap<>();
-    division.getRaftConf().getAllPeers().forEach(peer -> peers.put(peer.getId(), peer));
+    members.all(division.getRaftConf()).values().stream()
+        .map(Peer::raftPeer)
+        .forEach(peer -> peers.put(peer.getId(), peer));
     addresses.retain(peers.keySet());
     joining.forEach(peer -> peers.putIfAbsent(peer.getId(), peer));
     peers.remove(division.getId());

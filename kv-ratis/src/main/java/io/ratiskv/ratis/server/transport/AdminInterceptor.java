@@ -1,11 +1,13 @@
 package io.ratiskv.ratis.server.transport;
 
+import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.PortTls;
 import io.ratiskv.ratis.RaftConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.apache.ratis.proto.RaftProtos.GroupInfoReplyProto;
@@ -23,6 +25,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerMethodDefinition;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.util.ProtoUtils;
 
 /**
  * Restricts the admin port: only the calls that show the group reach Ratis, and {@link ToolCalls}
@@ -87,7 +90,12 @@ record AdminInterceptor(RaftConfig.Port port, RaftServer server, ServerServiceDe
     boolean isLoopback = bound != null && bound.isLoopbackAddress();
     String used = Objects.requireNonNullElse(call.getAuthority(), port.toString());
     GroupInfoReplyProto.Builder complete = info.toBuilder();
+    Map<String, Peer> members = members(info);
     for (RaftPeerProto.Builder peer : complete.getGroupBuilder().getPeersBuilderList()) {
+      Peer member = members.get(peer.getId().toStringUtf8());
+      if (member != null) {
+        peer.setAddress(member.raft()).setClientAddress(member.client());
+      }
       String address = peer.getAddress();
       boolean own = peer.getId().equals(server.getId().toByteString());
       String host = address.substring(0, address.lastIndexOf(':'));
@@ -95,6 +103,17 @@ record AdminInterceptor(RaftConfig.Port port, RaftServer server, ServerServiceDe
       peer.setAdminAddress(isServedHere ? used : host + ":" + port.number());
     }
     return complete.build();
+  }
+
+  /** Returns the members at the addresses to use; none if the server has just closed. */
+  private Map<String, Peer> members(GroupInfoReplyProto info) {
+    try {
+      RaftServer.Division division =
+          server.getDivision(ProtoUtils.toRaftGroupId(info.getGroup().getGroupId()));
+      return PeerRpcType.ports(server).addresses.all(division.getRaftConf());
+    } catch (IOException e) {
+      return Map.of();
+    }
   }
 
   /** Returns whether a member on this machine has the same port on its own loopback address. */

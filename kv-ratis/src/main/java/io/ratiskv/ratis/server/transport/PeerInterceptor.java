@@ -1,5 +1,6 @@
 package io.ratiskv.ratis.server.transport;
 
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.server.election.Candidacy;
 import io.ratiskv.ratis.server.election.FastFailover;
@@ -43,11 +44,12 @@ final class PeerInterceptor implements ServerInterceptor {
    *
    * @param leaderProgress raised to the highest log index that a leader reports as committed
    */
-  PeerInterceptor(RaftServer server, PeerGate gate, AtomicLong leaderProgress) {
+  PeerInterceptor(
+      RaftServer server, PeerGate gate, AddressBook addresses, AtomicLong leaderProgress) {
     this.leaderProgress = leaderProgress;
     this.server = server;
     this.gate = gate;
-    this.failover = new FastFailover(gate);
+    this.failover = new FastFailover(gate, addresses);
   }
 
   @Override

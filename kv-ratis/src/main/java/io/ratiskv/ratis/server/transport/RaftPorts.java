@@ -2,6 +2,7 @@ package io.ratiskv.ratis.server.transport;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.AppliedIndices;
 import io.ratiskv.ratis.GrpcConnections;
 import io.ratiskv.ratis.PeerGate;
@@ -44,7 +45,7 @@ public final class RaftPorts implements GrpcServices.Customizer {
   /** The grace period for calls at the maximum age. A leader's streams never complete. */
   private static final long GRACE_SECONDS = 1;
 
-  public final PeerLinks links = new PeerLinks();
+  public final PeerLinks links;
 
   /** The highest log index that a leader has reported as committed; -1 before its first message. */
   public final AtomicLong leaderProgress = new AtomicLong(-1);
@@ -54,6 +55,8 @@ public final class RaftPorts implements GrpcServices.Customizer {
 
   /** Executes the requests of Ratis's tools; null until the service runs. */
   public volatile @Nullable ToolRequests tools;
+
+  public final AddressBook addresses;
 
   final PeerGate gate;
 
@@ -66,10 +69,18 @@ public final class RaftPorts implements GrpcServices.Customizer {
    *
    * @param gate checked for each request and before each response; if it blocks, the call fails
    */
-  public RaftPorts(RaftConfig.Port own, RaftConfig.@Nullable Port admin, PeerGate gate) {
+  public RaftPorts(
+      RaftConfig.Port own, RaftConfig.@Nullable Port admin, PeerGate gate, AddressBook addresses) {
     this.own = own;
     this.admin = admin;
     this.gate = gate;
+    this.addresses = addresses;
+    this.links = new PeerLinks(addresses);
+  }
+
+  /** Creates the ports of a server that always uses the stored addresses. */
+  public RaftPorts(RaftConfig.Port own, RaftConfig.@Nullable Port admin, PeerGate gate) {
+    this(own, admin, gate, AddressBook.STORED);
   }
 
   /**
@@ -129,7 +140,7 @@ public final class RaftPorts implements GrpcServices.Customizer {
         FileDescriptors.PROCESS.quota(isPeerPort ? "the peer port" : "the Ratis admin port"));
     return isPeerPort
         ? builder
-            .intercept(new PeerInterceptor(raft, gate, leaderProgress))
+            .intercept(new PeerInterceptor(raft, gate, addresses, leaderProgress))
             .intercept(new PeerPing(raft))
         : builder.intercept(
             new AdminInterceptor(port, raft, new ToolCalls(raft, () -> tools).bindService()));

@@ -2,6 +2,7 @@ package io.ratiskv.ratis.server.election;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.server.FakeRatis;
 import java.io.IOException;
@@ -57,7 +58,8 @@ class FastFailoverTest {
   }
 
   private void streamCloses() {
-    new FastFailover(new PeerGate(other -> isConnected)).replace(N1, division());
+    new FastFailover(new PeerGate(other -> isConnected), AddressBook.STORED)
+        .replace(N1, division());
   }
 
   @Test

@@ -1,0 +1,252 @@
+package io.ratiskv.ratis;
+
+import io.ratiskv.protocol.HostNames;
+import java.io.IOException;
+import java.net.UnknownHostException;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.server.RaftConfiguration;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides at which addresses a server calls the members, and which addresses it gives to clients.
+ * No other class may use an address from Raft's configuration.
+ *
+ * <p>Those stored addresses normally apply. But if the whole cluster has new addresses, it may be a
+ * copy, and the stored ones lead to its original. The original has the same name, epoch and ids, so
+ * it would accept every call. The {@code servers} setting then replaces the stored addresses, until
+ * the next membership change stores the new ones.
+ *
+ * <p>A joining server cannot know whether its cluster has moved. Until it is added, it follows its
+ * setting whenever a configuration has none of the configured addresses.
+ *
+ * <p>Thread-safe. Only {@link #of} resolves host names.
+ */
+public final class AddressBook {
+  /** Always uses the stored addresses. For a server that has no {@code servers} setting. */
+  public static final AddressBook STORED =
+      new AddressBook(new Peer("", "", ""), List.of(), List.of(), null, false);
+
+  /** Stands in for an address that only the setting could supply. Nothing listens on port 0. */
+  private static final String NOWHERE = "127.0.0.1:0";
+
+  private static final Logger LOG = LoggerFactory.getLogger(AddressBook.class);
+
+  private final Peer self;
+  private final List<Peer> configured;
+  private final List<List<Peer>> stored;
+
+  /** This server's stored addresses, if they are not the configured ones. */
+  private final @Nullable Peer former;
+
+  private final boolean hasClusterMoved;
+  private volatile boolean wasAdded;
+  private volatile @Nullable Result last;
+
+  /** The addresses for one configuration, which is immutable. */
+  private record Result(RaftConfiguration of, List<Peer> current, Map<String, Peer> all) {}
+
+  private AddressBook(
+      Peer self,
+      List<Peer> configured,
+      List<List<Peer>> stored,
+      @Nullable Peer former,
+      boolean hasClusterMoved) {
+    this.self = self;
+    this.configured = configured;
+    this.stored = stored;
+    this.former = former;
+    this.hasClusterMoved = hasClusterMoved;
+    this.wasAdded = stored.stream().anyMatch(this::listsSelf);
+  }
+
+  /**
+   * Compares a starting server's settings with its data. If the server's own addresses differ, this
+   * resolves host names, which can block for seconds.
+   *
+   * @param self this server, with its stored id and its configured addresses
+   * @param configured the {@code servers} setting
+   * @param stored the halves of each stored configuration that may apply, starting with the latest
+   *     members
+   * @throws IOException if the whole cluster has new addresses, and the setting lacks a member
+   */
+  public static AddressBook of(Peer self, List<Peer> configured, List<List<Peer>> stored)
+      throws IOException {
+    for (List<Peer> members : stored) {
+      for (Peer own : members) {
+        if (own.id().equals(self.id())
+            && !(isSame(own.raft(), self.raft()) && isSame(own.client(), self.client()))) {
+          AddressBook moved = new AddressBook(self, configured, stored, own, true);
+          return moved.checkMove(own, members)
+              ? moved
+              : new AddressBook(self, configured, stored, own, false);
+        }
+      }
+    }
+    return new AddressBook(self, configured, stored, null, false);
+  }
+
+  /** Returns whether the other members have new addresses too. */
+  private boolean checkMove(Peer own, List<Peer> members) throws IOException {
+    boolean keepsPeerPort = isSame(own.raft(), self.raft());
+    Function<Peer, String> address = keepsPeerPort ? Peer::client : Peer::raft;
+    Map<String, Peer> settings = settings(members);
+    for (Peer member : members) {
+      Peer setting = settings.get(member.id());
+      if (setting != null && isSame(address.apply(member), address.apply(setting))) {
+        return false;
+      }
+    }
+    List<Peer> latest = stored.get(0);
+    List<String> missing =
+        latest.stream()
+            .map(Peer::id)
+            .filter(id -> !settings(latest).containsKey(id))
+            .sorted()
+            .toList();
+    if (missing.isEmpty() || isUpToDate(latest)) {
+      LOG.info(
+          "{} was at {}, and all members have new addresses, so it uses only those of the servers"
+              + " setting",
+          self.id(),
+          own.addresses());
+      return true;
+    }
+    // A name that does not resolve may be another spelling, and an outdated setting is allowed.
+    if (keepsPeerPort || !resolves(own.raft()) || !resolves(self.raft())) {
+      return false;
+    }
+    throw new IOException(
+        String.format(
+            "the data of %s was moved or copied from %s, so the servers setting must list every"
+                + " member, but it lacks %s. Add the missing members. To make a smaller cluster"
+                + " from a copy, use 'kv offline fork-cluster'",
+            self.id(), own.addresses(), String.join(", ", missing)));
+  }
+
+  private static boolean isSame(String one, String other) {
+    try {
+      return one.equals(other)
+          || !Collections.disjoint(HostNames.addresses(one), HostNames.addresses(other));
+    } catch (UnknownHostException e) {
+      return false;
+    }
+  }
+
+  private static boolean resolves(String address) {
+    try {
+      return !HostNames.addresses(address).isEmpty();
+    } catch (UnknownHostException e) {
+      return false;
+    }
+  }
+
+  /** Returns whether this server and all others in its setting have new addresses. */
+  public boolean hasClusterMoved() {
+    return hasClusterMoved;
+  }
+
+  /**
+   * Returns this server's stored addresses, if it has new ones but its cluster has not moved. If it
+   * is a copy, it would compete with its original for the other members.
+   */
+  public Optional<Peer> leftBehind() {
+    return hasClusterMoved ? Optional.empty() : Optional.ofNullable(former);
+  }
+
+  /** Returns the members that the data named at the start, each with its latest addresses first. */
+  public List<Peer> atStart() {
+    return stored.stream().flatMap(members -> replace(members).stream()).toList();
+  }
+
+  /** Returns the members, without those that a change is removing. */
+  public List<Peer> current(RaftConfiguration configuration) {
+    return result(configuration).current();
+  }
+
+  /** Returns the members by id, including those that a change is removing. */
+  public Map<String, Peer> all(RaftConfiguration configuration) {
+    return result(configuration).all();
+  }
+
+  /** Returns whether a member lacks addresses, because the setting does not list it. */
+  public static boolean isUnknown(Peer member) {
+    return member.raft().equals(NOWHERE);
+  }
+
+  @SuppressWarnings("ReferenceEquality") // Ratis creates one object for each configuration.
+  private Result result(RaftConfiguration configuration) {
+    Result known = last;
+    if (known != null && known.of() == configuration) {
+      return known;
+    }
+    List<Peer> current = peers(configuration.getCurrentPeers());
+    if (listsSelf(current)) {
+      wasAdded = true;
+    }
+    if (hasClusterMoved || !wasAdded) {
+      current = replace(current);
+    }
+    // During the first change after a move, only the new half has the new addresses.
+    List<Peer> previous = peers(configuration.getPreviousPeers());
+    if (hasClusterMoved || !listsSelf(previous)) {
+      previous = replace(previous);
+    }
+    Map<String, Peer> all = new HashMap<>();
+    previous.forEach(member -> all.put(member.id(), member));
+    current.forEach(member -> all.put(member.id(), member));
+    Result result = new Result(configuration, current, Map.copyOf(all));
+    last = result;
+    return result;
+  }
+
+  private static List<Peer> peers(Collection<RaftPeer> members) {
+    return members.stream().map(Peer::of).toList();
+  }
+
+  private boolean listsSelf(List<Peer> members) {
+    return members.stream().anyMatch(member -> member.id().equals(self.id()));
+  }
+
+  /** Gives the members their configured addresses, unless they were stored after the move. */
+  private List<Peer> replace(List<Peer> members) {
+    if (configured.isEmpty() || isUpToDate(members)) {
+      return members;
+    }
+    // A leader whose setting spells the new addresses differently may have added a member.
+    boolean isAfterMove = former != null && listsSelf(members) && !members.contains(former);
+    Map<String, Peer> settings = settings(members);
+    return members.stream()
+        .map(
+            member ->
+                settings.getOrDefault(
+                    member.id(), isAfterMove ? member : new Peer(member.id(), NOWHERE, NOWHERE)))
+        .toList();
+  }
+
+  /** Returns whether any of the members has exactly its configured addresses. */
+  private boolean isUpToDate(List<Peer> members) {
+    return !Collections.disjoint(members, settings(members).values());
+  }
+
+  /** Returns the members that the setting lists, by id, with their configured addresses. */
+  private Map<String, Peer> settings(List<Peer> members) {
+    List<String> ids = members.stream().map(Peer::id).toList();
+    Map<String, Peer> settings = new HashMap<>();
+    for (Peer each : configured) {
+      MemberNames.find(each.id(), ids)
+          .or(() -> MemberNames.findRenumbered(each.id(), ids))
+          .filter(id -> id.equals(each.id()) || !settings.containsKey(id))
+          .ifPresent(id -> settings.put(id, new Peer(id, each.client(), each.raft())));
+    }
+    return settings;
+  }
+}
