@@ -26,6 +26,9 @@
       <item name="Manual by task" href="docs/README.html"/>
       <item name="Quickstart" href="docs/quickstart.html"/>
       <item name="Java client" href="docs/client.html"/>
+      <item name="Transactions" href="docs/transactions.html"/>
+      <item name="Watches and mirrors" href="docs/watches.html"/>
+      <item name="Deploying the client" href="docs/client-deployment.html"/>
       <item name="Typed values" href="docs/typed-values.html"/>
       <item name="Data modelling" href="docs/data-modelling.html"/>
       <item name="API reference" href="apidocs/index.html"/>

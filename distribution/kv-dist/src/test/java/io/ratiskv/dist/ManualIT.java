@@ -22,10 +22,12 @@ class ManualIT {
     shell = ManualShell.install(folder, 14_000);
   }
 
+  /** Pages that are named together run in one shell, and so share the cluster of the first. */
   @ParameterizedTest
   @Timeout(value = ManualShell.MINUTES_PER_PAGE + 1, unit = TimeUnit.MINUTES)
-  @ValueSource(strings = {"quickstart.md", "client.md", "recipes.md", "http.md", "embedded.md"})
-  void everyCommandPrintsTheOutputShownInTheManual(String page) throws Exception {
-    shell.runCommands(page);
+  @ValueSource(
+      strings = {"quickstart.md", "client.md watches.md", "recipes.md", "http.md", "embedded.md"})
+  void everyCommandPrintsTheOutputShownInTheManual(String pages) throws Exception {
+    shell.runCommands(pages.split(" "));
   }
 }
