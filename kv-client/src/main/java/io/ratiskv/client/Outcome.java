@@ -2,7 +2,11 @@ package io.ratiskv.client;
 
 /** Whether a write whose call failed may have been applied. */
 public enum Outcome {
-  /** The write was not applied and never will be. It is safe to retry. */
+  /**
+   * The write was not applied and never will be. It is safe to retry. For {@link
+   * AsyncKvClient#deleteRange}, this describes only the last request: earlier ones may have deleted
+   * keys.
+   */
   NOT_APPLIED,
 
   /**

@@ -24,7 +24,8 @@ import java.nio.channels.ClosedChannelException;
  * usually has not waited at all.
  *
  * <p>Making other connections wait for this one would not replace the check, because the client may
- * reconnect to another server. Confined to the event loop.
+ * reconnect to another server. It would also let a script stall their reads for seconds. Confined
+ * to the event loop.
  */
 final class ReceiverCheck extends ChannelOutboundHandlerAdapter {
   private static final int MAX_PROBES = 4;
