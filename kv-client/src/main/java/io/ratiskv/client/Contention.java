@@ -10,12 +10,17 @@ import java.util.concurrent.locks.LockSupport;
  * Decides when one call waits for others. Correctness never depends on it. Not thread-safe.
  *
  * <p>A call that writes takes a {@linkplain Turns turn} after a conflict, or if its commit would
- * abort a call in its turn. Other clients cannot queue, so some turns stay idle for them.
+ * abort a call in its turn.
  *
- * <p>A turn is of no use against other clients and plain writes. So after a slow function has lost
- * in its turn more than once, it runs without one for as many attempts as it has lost in that way.
- * It then takes a turn again, because the other writer may be gone, and only a turn holds off its
- * own client.
+ * <p>Other clients cannot queue. To let their commits through, the turn stays unused for up to 100
+ * ms after one commit in 64, chosen at random. If a call's commit conflicts in its turn, another
+ * client probably wants the keys, so that call's chance rises to one in three. The call also backs
+ * off before its retry.
+ *
+ * <p>A turn is of no use against other clients and plain writes. So after a function of over a
+ * second has lost in its turn more than once, it runs without one for as many attempts as it has
+ * lost in that way. It then takes a turn again, because the other writer may be gone, and only a
+ * turn holds off its own client.
  */
 final class Contention implements AutoCloseable {
   /** A client that always wins cannot see its rivals, so it pauses at random. */

@@ -17,6 +17,12 @@ import org.jspecify.annotations.Nullable;
  * The queues of one client at its contended keys. A call gets its turn when no call ahead of it
  * writes what it reads, or reads what it writes. All queues have the same order, holders first and
  * then the oldest call, so turns cannot deadlock. Thread-safe: this object guards all changes.
+ *
+ * <p>A turn ends when its commit is sent, because the next call's gets wait for that commit. A scan
+ * can overtake it, so if a waiter's function scans, the turn lasts until the commit's reply. If the
+ * holder's function blocks, a waiter takes the turn away after a second plus twice the duration of
+ * the holder's previous attempt. A call inside the holder's function does not queue, because it
+ * could wait for its own thread.
  */
 final class Turns {
   static final long GRACE_NANOS = Duration.ofSeconds(1).toNanos();

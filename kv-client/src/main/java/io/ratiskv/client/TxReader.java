@@ -31,6 +31,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Every result shows a committed state that is no older than the call; {@link ReadSet} decides
  * which results fit together. Once one read was linearizable, any state of its epoch with at least
  * its version qualifies, so later reads need no quorum check.
+ *
+ * <p>A retry repeats each scan. If the last attempt ran to its end, the fetched values stay usable
+ * only for 2 ms or one round trip, whichever is longer. A function that computes for longer between
+ * its gets therefore makes a request for each.
+ *
+ * <p>Conflicts can interrupt a function before its first write, which is what gets it a turn. Its
+ * next attempt then gets a read view. A function that takes at most 50 ms and does not scan gets
+ * one only after three interruptions. A function gets a turn instead if it has made a plain write,
+ * which would end the view, or if the leader is too old for read views.
  */
 final class TxReader {
   private static final int MAX_SCANNED_BYTES = 16 << 20;

@@ -13,7 +13,10 @@ import java.util.function.Consumer;
  *
  * <p>The renewals of idle clients {@linkplain Request#lingerNanos linger} until they are due or an
  * entry is needed anyway. Writes that take much work to apply may be held back by the {@link
- * WorkScheduler}.
+ * WorkScheduler}, and then wait until fewer than four entries are in flight.
+ *
+ * <p>A follower that installs a snapshot needs the entries that are written meanwhile. Once these
+ * are over half of what the log can retain, entries that are not full leave at least 5 ms apart.
  *
  * <p>Not thread-safe: guarded by the lock of {@link CommitQueue}.
  */

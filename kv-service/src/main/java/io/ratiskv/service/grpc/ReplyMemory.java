@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * first those whose connection has unsent replies, then all. Client streams must not wait, because
  * they carry lease renewals, and relayed calls cannot. At the limit, such a call fails instead of
  * sending a large reply, and its client retries. Meanwhile, calls that their clients do not read
- * are cancelled one by one.
+ * for 20 seconds are cancelled, at most two per second.
  *
  * <p>A relayed reply counts from its first byte ({@link RelayMemory}). The windows of relayed calls
  * are usually empty, so they have a separate budget of a quarter of the limit.

@@ -44,7 +44,8 @@ import org.slf4j.LoggerFactory;
  * <p>A new certificate replaces the previous one only if it passes its {@link CertificateCheck}.
  * The problems that the first certificate has are only logged, because they may not matter: a
  * single server never connects to another. A certificate that has expired or lost its CA is not
- * worth keeping, so it is replaced anyway.
+ * worth keeping, so it is replaced anyway. But a certificate that does not match the private key is
+ * never used, and one with valid dates is never exchanged for one with invalid dates.
  *
  * <p>Each CA file is loaded independently of all other files, because removing a CA revokes access.
  */

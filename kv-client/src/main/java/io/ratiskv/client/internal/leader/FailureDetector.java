@@ -5,7 +5,44 @@ import io.ratiskv.client.internal.net.Endpoint;
 /**
  * Pings the leader, and decides when to stop waiting for it. Silence alone does not distinguish a
  * hung leader from a slow one, or from a firewall that has dropped all connections. So a late
- * response makes the client ask the followers. Guarded by the engine's lock.
+ * response makes the client ask the followers. Guarded by the engine's lock. The times below are
+ * those of {@link Tuning#DEFAULT}.
+ *
+ * <p><b>Pings.</b> A client with a watch or a scan pings the leader after one second without other
+ * calls. If it also has a lease, the interval is 4 s, so that the renewals of a 10 s lease replace
+ * the pings. That requires that a follower announces leaders, that the client is not behind a relay
+ * or a load balancer, and that no scan is open and no watch is starting.
+ *
+ * <p><b>Silence.</b> If a response is a second late, the client checks its standby connections:
+ *
+ * <ul>
+ *   <li>If they are silent too, or if it has none, it replaces all its connections after 2 s in
+ *       total. A firewall may have dropped them.
+ *   <li>If a follower responds, it opens a new connection to the leader after 2 s in total, and
+ *       moves there if the leader responds. It waits one more second for that or for an
+ *       announcement, and then asks a follower to relay. It skips these steps if a call or a lease
+ *       is about to time out.
+ *   <li>A leader that has sent nothing but its Welcome gets 4 s and no new connection, because it
+ *       may be busy with all its clients after an election.
+ * </ul>
+ *
+ * <p><b>A new leader</b> gets 6 s for its first response if it was announced, or if its host has
+ * accepted a TLS connection. But if the client first reached the announcing follower after the old
+ * leader's last message, a firewall may have dropped all older connections. The client then gives
+ * up sooner in two cases, and asks that follower to relay:
+ *
+ * <ul>
+ *   <li>The standby connection to the new leader has left a check unanswered for 2 s, and that
+ *       check was sent at least 0.5 s before the client tried to move there.
+ *   <li>After 4 s, the leader has not even announced itself, and a call or a lease is about to time
+ *       out. An open scan or a starting watch counts as such a call.
+ * </ul>
+ *
+ * <p><b>Slow links.</b> A large message of a watch or a scan can delay a server's other replies.
+ * While one arrives slowly, and for 3 s afterwards, a client with a lease or a watch waits 10 s on
+ * a new connection. On the session's connection, it waits 4 s if a follower responds. It skips this
+ * wait if a call or a lease is about to time out, unless such a message also delayed the opening of
+ * that connection by more than 2 s.
  */
 final class FailureDetector {
   enum Verdict {

@@ -11,7 +11,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Decides which servers are probed, and which connections stay. Guarded by the engine's lock. */
+/**
+ * Decides which servers are probed, and which connections stay. Guarded by the engine's lock.
+ *
+ * <p>Standby connections close about a minute after the last lease or watch. {@link MemberProbes}
+ * replaces one 10 to 20 s after its failure, and within two minutes of a new client certificate.
+ */
 final class ProbePlan {
   /** How long standby connections outlast the last lease or watch. */
   private static final long LINGER_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -47,7 +52,7 @@ final class ProbePlan {
   /**
    * Keeps relayed watches on the session's connection. After a failover, their handshakes would
    * delay other clients' renewals. They stay there as long as the servers would count a second
-   * connection against their limit.
+   * connection against their limit, as those before release 0.8.0 do.
    */
   void shareConnection(long now) {
     transport.separateRelayed(false);
