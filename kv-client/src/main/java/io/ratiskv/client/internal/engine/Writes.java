@@ -24,6 +24,26 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends the writes: groups queued writes into the numbered batches of a session, and retries each
  * batch until it gets a response. Guarded by the engine's lock.
+ *
+ * <p>The current session is in one of two states, until it is abandoned:
+ *
+ * <pre>{@code
+ *     +-------------+        the servers open it         +-----------+
+ * --> | unconfirmed | ---------------------------------> | confirmed |
+ *     +-------------+ <--------------------------------- +-----------+
+ *            |      a reconnect or a pause while idle, or      |
+ *            |      the servers lack an acknowledged batch     |
+ *            |                                                 |
+ *            |                 +-----------+                   |
+ *            +---------------> | abandoned | <-----------------+
+ *                              +-----------+
+ *       it has expired, the cluster was restored or has lost data,
+ *       the process may have been copied, or a refusal is permanent
+ * }</pre>
+ *
+ * <p>Only a confirmed session sends batches. A batch keeps its number through all retries, and at
+ * most {@link Limits#SESSION_WINDOW} numbers are in use. When a session is abandoned, its batches
+ * in flight fail with an unknown outcome, and a new, unconfirmed session takes over the queue.
  */
 final class Writes {
   private static final ClientLog LOG = ClientLog.of(Writes.class);

@@ -12,7 +12,26 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One scan. It can restart on another server until its first entry arrives. After that it is bound
- * to one server's snapshot, and fails if that server fails.
+ * to one server's view of the data, and fails if that server fails.
+ *
+ * <pre>{@code
+ *                           a failure, a redirect or a
+ *                           large first reply: restart
+ *                                  +-------+
+ *                                  |       v
+ * +------+         release       +-----------+  the first entry, or  +-------+
+ * | held | --------------------> |  unbound  | --------------------> | bound |
+ * +------+                       +-----------+  the ID of a view     +-------+
+ *   |  ^                                                                 ^
+ *   |  | it is rejected, fails or is large                               |
+ *   |  |                         +-----------+                           |
+ *   |  +------------------------ |   early   | --------------------------+
+ *   +--------------------------> |  attempt  |  the first entry, or
+ *             tryAfter, once     +-----------+  the ID of a view
+ * }</pre>
+ *
+ * <p>A call starts as held if {@link #hold} was called, and otherwise as unbound. In any state, it
+ * ends with its last reply, a permanent refusal, a timeout or {@link #close}.
  *
  * <p>Most scans fit in one reply, so every scan starts on a shared connection. A larger scan
  * restarts on a dedicated connection, where its unread replies cannot block other calls. The
