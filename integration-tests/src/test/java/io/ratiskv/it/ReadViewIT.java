@@ -228,7 +228,7 @@ class ReadViewIT {
       try (KvClient late = cluster.client()) {
         KvClient hurried = late.withTimeout(Duration.ofSeconds(3));
         assertThatThrownBy(() -> hurried.read(view -> view.count(range)))
-            .hasMessageContaining("limit on open snapshots")
+            .hasMessageContaining("limit on open read views")
             .hasMessageNotContaining("stopped sending");
       }
 

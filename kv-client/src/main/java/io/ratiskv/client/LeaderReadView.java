@@ -33,7 +33,7 @@ final class LeaderReadView implements ReadView, AutoCloseable {
     private static final long serialVersionUID = 1;
 
     Lost() {
-      super("the snapshot was lost; its function will run again", null, false, false);
+      super("the read view was lost; its function will run again", null, false, false);
     }
   }
 
@@ -69,7 +69,7 @@ final class LeaderReadView implements ReadView, AutoCloseable {
         calls.start(NO_KEYS.toBuilder().setOpenView(open.setNested(isNested)).build());
     LeaderReadView view = null;
     try {
-      ScanReply reply = calls.next(holder, "the snapshot was being opened");
+      ScanReply reply = calls.next(holder, "the read view was being opened");
       while (reply.getView() == 0 && !reply.getDone()) {
         reply = calls.nextInQueue(holder);
       }
@@ -182,7 +182,7 @@ final class LeaderReadView implements ReadView, AutoCloseable {
       if (!reply.getRevoked().isEmpty()) {
         throw ReadViewCalls.failed(
             new Failure(
-                Failure.Kind.OVERLOADED, "the snapshot was revoked: " + reply.getRevoked()));
+                Failure.Kind.OVERLOADED, "the read view was revoked: " + reply.getRevoked()));
       }
       return reply;
     } finally {
@@ -193,7 +193,7 @@ final class LeaderReadView implements ReadView, AutoCloseable {
   private void checkOpen() {
     if (isClosed) {
       throw new IllegalStateException(
-          "a snapshot and its streams can be used only until its function returns");
+          "a read view and its streams can be used only until its function returns");
     }
   }
 

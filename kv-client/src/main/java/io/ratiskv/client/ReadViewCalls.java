@@ -73,7 +73,7 @@ final class ReadViewCalls {
 
   /** Waits for the next reply to a call that the leader has queued, and so leaves silent. */
   ScanReply nextInQueue(ScanCall call) {
-    String step = "it waited for a turn at the leader's limit on open snapshots";
+    String step = "it waited for a turn at the leader's limit on open read views";
     try {
       return next(call, step);
     } catch (DeadlineExceededException e) {

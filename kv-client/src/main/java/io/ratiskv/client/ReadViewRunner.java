@@ -67,7 +67,7 @@ final class ReadViewRunner {
     try {
       if (!turns.tryAcquire(timed.leftNanos(), TimeUnit.NANOSECONDS)) {
         throw timed.timedOut(
-            "this client stayed at its limit of " + MAX_THREADS + " open snapshots");
+            "this client stayed at its limit of " + MAX_THREADS + " open read views");
       }
     } catch (InterruptedException e) {
       throw ReadViewCalls.interrupted(e);

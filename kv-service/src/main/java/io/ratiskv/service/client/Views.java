@@ -212,7 +212,7 @@ final class Views extends RangeCalls<Views.View> {
         end(
             Refusals.of(
                 Code.OVERLOADED,
-                "nested snapshots have reached the limit of "
+                "nested read views have reached the limit of "
                     + nestedLimit
                     + " open ones; pass the outer view on instead"));
       } else {
