@@ -36,10 +36,11 @@ import org.jspecify.annotations.Nullable;
  * only for 2 ms or one round trip, whichever is longer. A function that computes for longer between
  * its gets therefore makes a request for each.
  *
- * <p>Conflicts can interrupt a function before its first write, which is what gets it a turn. Its
- * next attempt then gets a read view. A function that takes at most 50 ms and does not scan gets
- * one only after three interruptions. A function gets a turn instead if it has made a plain write,
- * which would end the view, or if the leader is too old for read views.
+ * <p>Only a function that writes gets a turn, and conflicts can interrupt it before its first
+ * write. Its next attempt then gets a read view. A function that takes at most 50 ms and does not
+ * scan gets one only after three interruptions, because its retries are cheaper than a view. A
+ * function gets a turn instead if it has made a plain write, which would end the view, or if the
+ * leader is too old for read views.
  */
 final class TxReader {
   private static final int MAX_SCANNED_BYTES = 16 << 20;

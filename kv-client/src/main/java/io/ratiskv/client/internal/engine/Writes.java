@@ -43,7 +43,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Only a confirmed session sends batches. A batch keeps its number through all retries, and at
  * most {@link Limits#SESSION_WINDOW} numbers are in use. When a session is abandoned, its batches
- * in flight fail with an unknown outcome, and a new, unconfirmed session takes over the queue.
+ * in flight fail with an unknown outcome, and a new, unconfirmed session takes over the queue. If
+ * the servers permanently refuse to open a session, the queued writes fail too. A session that
+ * turns out to have expired while it was idle is not abandoned: it is confirmed with a new ID.
  */
 final class Writes {
   private static final ClientLog LOG = ClientLog.of(Writes.class);

@@ -30,8 +30,10 @@ import org.jspecify.annotations.Nullable;
  *             tryAfter, once     +-----------+  the ID of a view
  * }</pre>
  *
- * <p>A call starts as held if {@link #hold} was called, and otherwise as unbound. In any state, it
- * ends with its last reply, a permanent refusal, a timeout or {@link #close}.
+ * <p>A call starts as held if {@link #hold} was called, and otherwise as unbound. If it is released
+ * during its early attempt, that attempt continues, and the call restarts as unbound if it fails. A
+ * call ends with its last reply, a timeout, {@link #close}, or a permanent refusal of any attempt
+ * but the early one.
  *
  * <p>Most scans fit in one reply, so every scan starts on a shared connection. A larger scan
  * restarts on a dedicated connection, where its unread replies cannot block other calls. The
