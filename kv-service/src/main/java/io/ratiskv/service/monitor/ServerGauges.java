@@ -199,12 +199,12 @@ public record ServerGauges(
         scans.timeouts());
     out.addLimited(
         "ratiskv_read_views",
-        "Open snapshots of KvClient.read.",
+        "Open read views of KvClient.read.",
         scans.openViews(),
         limits.scans());
     out.add(
         "ratiskv_read_views_waiting",
-        "Calls of KvClient.read that wait for a snapshot, because the limit is reached.",
+        "Calls of KvClient.read that wait for a read view, because the limit is reached.",
         scans.waitingViews());
     int maxWatches = server.committer().fleetLimits().scale(limits.watches());
     out.addLimited("ratiskv_watches", "Open watches.", watches.open(), maxWatches);
