@@ -32,6 +32,14 @@ class KvTest {
         .contains("Exit codes:", "the key does not exist", "Examples:", "KV_ENDPOINTS");
   }
 
+  @Test
+  void aWriteThatReachesNoServerIsNotAppliedAndExitsWith3() {
+    String nobody = "127.0.0.1:" + FreePorts.next();
+    Run run = Run.kv("put", "greeting", "hello", "--endpoints", nobody, "--timeout", "100ms");
+    assertThat(run.exitCode()).isEqualTo(3);
+    assertThat(run.err()).contains("(not applied)");
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
