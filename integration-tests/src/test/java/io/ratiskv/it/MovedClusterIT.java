@@ -86,6 +86,8 @@ class MovedClusterIT extends RejoiningServers {
     List<Member> setting = List.of(moved, members.get(1), members.get(2));
 
     assertThatThrownBy(() -> open(moved, setting, copy))
+        .as("a failure that neither systemd nor an embedded member retries")
+        .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(
             "is a copy of the data of n1, which still runs at " + original.client());
     assertThatThrownBy(() -> open(moved, List.of(moved), copy))
@@ -94,6 +96,20 @@ class MovedClusterIT extends RejoiningServers {
 
     kill(original);
     assertThat(open(moved, setting, copy).status().now().getServer()).isEqualTo("n1");
+  }
+
+  @Test
+  void aCopyOfOneServerOfAMovedClusterDoesNotStartEither() throws IOException {
+    startCluster(3);
+    killAll();
+    Path copy = folder.resolve("copy");
+    KvProcesses.copy(data(members.get(0)), copy);
+    members = members.stream().map(old -> member(old.id())).toList();
+    startAll(members);
+    Member moved = member("n1");
+
+    assertThatThrownBy(() -> open(moved, List.of(moved, members.get(1), members.get(2)), copy))
+        .hasMessageContaining("which still runs at " + members.get(0).client());
   }
 
   private void listenAt(List<Member> servers) throws IOException {

@@ -1,7 +1,6 @@
 package io.ratiskv.ratis;
 
 import io.ratiskv.protocol.HostNames;
-import java.io.IOException;
 import java.net.UnknownHostException;
 import java.util.Collection;
 import java.util.Collections;
@@ -76,10 +75,10 @@ public final class AddressBook {
    * @param configured the {@code servers} setting
    * @param stored the halves of each stored configuration that may apply, starting with the latest
    *     members
-   * @throws IOException if the whole cluster has new addresses, and the setting lacks a member
+   * @throws IllegalArgumentException if the whole cluster has new addresses, and the setting lacks
+   *     a member
    */
-  public static AddressBook of(Peer self, List<Peer> configured, List<List<Peer>> stored)
-      throws IOException {
+  public static AddressBook of(Peer self, List<Peer> configured, List<List<Peer>> stored) {
     for (List<Peer> members : stored) {
       for (Peer own : members) {
         if (own.id().equals(self.id())
@@ -95,7 +94,7 @@ public final class AddressBook {
   }
 
   /** Returns whether the other members have new addresses too. */
-  private boolean checkMove(Peer own, List<Peer> members) throws IOException {
+  private boolean checkMove(Peer own, List<Peer> members) {
     boolean keepsPeerPort = isSame(own.raft(), self.raft());
     Function<Peer, String> address = keepsPeerPort ? Peer::client : Peer::raft;
     Map<String, Peer> settings = settings(members);
@@ -124,7 +123,7 @@ public final class AddressBook {
     if (keepsPeerPort || !resolves(own.raft()) || !resolves(self.raft())) {
       return false;
     }
-    throw new IOException(
+    throw new IllegalArgumentException(
         String.format(
             "the data of %s was moved or copied from %s, so the servers setting must list every"
                 + " member, but it lacks %s. Add the missing members. To make a smaller cluster"
@@ -154,12 +153,9 @@ public final class AddressBook {
     return hasClusterMoved;
   }
 
-  /**
-   * Returns this server's stored addresses, if it has new ones but its cluster has not moved. If it
-   * is a copy, it would compete with its original for the other members.
-   */
-  public Optional<Peer> leftBehind() {
-    return hasClusterMoved ? Optional.empty() : Optional.ofNullable(former);
+  /** Returns this server's stored addresses, if it has new ones. */
+  public Optional<Peer> former() {
+    return Optional.ofNullable(former);
   }
 
   /** Returns the members that the data named at the start, each with its latest addresses first. */

@@ -3,7 +3,6 @@ package io.ratiskv.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftPeer;
@@ -16,16 +15,15 @@ class AddressBookTest {
   private static final List<Peer> NEW = List.of(at("n1", 11), at("n2", 12), at("n3", 13));
 
   @Test
-  void aClusterWithNewAddressesUsesOnlyThose() throws IOException {
+  void aClusterWithNewAddressesUsesOnlyThose() {
     AddressBook addresses = first(NEW, OLD);
 
     assertThat(addresses.current(stable(OLD))).containsExactlyInAnyOrderElementsOf(NEW);
     assertThat(addresses.atStart()).isEqualTo(NEW);
-    assertThat(addresses.leftBehind()).isEmpty();
   }
 
   @Test
-  void aClusterHasMovedEvenIfItsMembersTakeEachOthersAddresses() throws IOException {
+  void aClusterHasMovedEvenIfItsMembersTakeEachOthersAddresses() {
     List<Peer> shifted = List.of(at("n1", 2), at("n2", 3), at("n3", 4));
 
     assertThat(first(shifted, OLD).current(stable(OLD)))
@@ -33,7 +31,7 @@ class AddressBookTest {
   }
 
   @Test
-  void theNamesInTheSettingStandForTheIdsOfRejoinedMembers() throws IOException {
+  void theNamesInTheSettingStandForTheIdsOfRejoinedMembers() {
     List<Peer> stored = List.of(at("n1", 1), at("n2-2", 2), at("n3-3fa94c21", 3));
 
     assertThat(first(NEW, stored).current(stable(stored)))
@@ -43,24 +41,25 @@ class AddressBookTest {
   @Test
   void aMovedServerDoesNotStartUnlessItsSettingListsEveryMember() {
     assertThatThrownBy(() -> first(NEW.subList(0, 2), OLD))
-        .isExactlyInstanceOf(IOException.class)
+        .isExactlyInstanceOf(IllegalArgumentException.class)
         .hasMessageContainingAll("from 127.0.0.1:7001/127.0.0.1:7101", "it lacks n3.");
     assertThatThrownBy(() -> first(NEW.subList(0, 1), OLD)).hasMessageContaining("lacks n2, n3.");
   }
 
   @Test
-  void aServerThatMovedAloneKeepsTheStoredAddresses() throws IOException {
+  void aServerThatMovedAloneKeepsTheStoredAddresses() {
     AddressBook addresses = first(List.of(NEW.get(0), OLD.get(1)), OLD);
 
-    assertThat(addresses.leftBehind()).contains(OLD.get(0));
+    assertThat(addresses.former()).contains(OLD.get(0));
+    assertThat(addresses.hasClusterMoved()).isFalse();
     assertThat(addresses.current(stable(OLD))).containsExactlyInAnyOrderElementsOf(OLD);
   }
 
   @Test
-  void anotherSpellingIsNoMoveEvenInAnOutdatedSetting() throws IOException {
+  void anotherSpellingIsNoMoveEvenInAnOutdatedSetting() {
     AddressBook addresses = first(List.of(respelled(OLD.get(0))), OLD);
 
-    assertThat(addresses.leftBehind()).isEmpty();
+    assertThat(addresses.former()).isEmpty();
     assertThat(addresses.current(stable(OLD))).containsExactlyInAnyOrderElementsOf(OLD);
     // As a leader that removes itself, it still needs the others.
     List<Peer> rest = OLD.subList(1, 3);
@@ -69,7 +68,7 @@ class AddressBookTest {
   }
 
   @Test
-  void anOutdatedSettingIsAllowedWhileTheStoredNameDoesNotResolve() throws IOException {
+  void anOutdatedSettingIsAllowedWhileTheStoredNameDoesNotResolve() {
     // A malformed address fails to resolve without a query to a name server.
     List<Peer> stored = List.of(new Peer("n1", "[n1]:7001", "[n1]:7101"), OLD.get(1));
 
@@ -78,7 +77,7 @@ class AddressBookTest {
   }
 
   @Test
-  void newClientAddressesAloneApplyIfTheSettingIsCompleteAndAreNeverRejected() throws IOException {
+  void newClientAddressesAloneApplyIfTheSettingIsCompleteAndAreNeverRejected() {
     List<Peer> setting =
         OLD.stream()
             .map(each -> new Peer(each.id(), each.client().replace(":7", ":8"), each.raft()))
@@ -89,7 +88,7 @@ class AddressBookTest {
   }
 
   @Test
-  void aMemberThatTheFirstChangeRemovesIsNotCalledAtItsOldAddress() throws IOException {
+  void aMemberThatTheFirstChangeRemovesIsNotCalledAtItsOldAddress() {
     List<Peer> rest = NEW.subList(0, 2);
     assertThat(first(NEW, OLD).all(joint(rest, OLD)).values())
         .containsExactlyInAnyOrderElementsOf(NEW);
@@ -99,7 +98,7 @@ class AddressBookTest {
   }
 
   @Test
-  void addressesThatWereStoredAfterTheMoveApplyAgain() throws IOException {
+  void addressesThatWereStoredAfterTheMoveApplyAgain() {
     List<Peer> later = List.of(NEW.get(0), NEW.get(1), at("n3-2", 23), at("n4", 14));
     assertThat(first(NEW, OLD).current(stable(later))).containsExactlyInAnyOrderElementsOf(later);
 
@@ -108,14 +107,14 @@ class AddressBookTest {
   }
 
   @Test
-  void aLaggingCopyDoesNotLearnAnAddressOfTheOriginal() throws IOException {
+  void aLaggingCopyDoesNotLearnAnAddressOfTheOriginal() {
     List<Peer> grown = Stream.concat(OLD.stream(), Stream.of(at("n4", 4))).toList();
 
     assertThat(first(NEW, OLD).all(stable(grown)).get("n4")).matches(AddressBook::isUnknown);
   }
 
   @Test
-  void aServerThatJoinsAMovedClusterFollowsItsSetting() throws IOException {
+  void aServerThatJoinsAMovedClusterFollowsItsSetting() {
     Peer self = at("n4", 14);
     AddressBook addresses = AddressBook.of(self, List.of(NEW.get(0), self), List.of());
 
@@ -129,7 +128,7 @@ class AddressBookTest {
   }
 
   @Test
-  void aServerThatJoinsAnOrdinaryClusterUsesTheStoredAddresses() throws IOException {
+  void aServerThatJoinsAnOrdinaryClusterUsesTheStoredAddresses() {
     Peer self = at("n4", 4);
     AddressBook addresses = AddressBook.of(self, List.of(OLD.get(0), self), List.of());
 
@@ -137,7 +136,7 @@ class AddressBookTest {
   }
 
   /** Starts the first server of a setting. */
-  private static AddressBook first(List<Peer> setting, List<Peer> stored) throws IOException {
+  private static AddressBook first(List<Peer> setting, List<Peer> stored) {
     return AddressBook.of(setting.get(0), setting, List.of(stored));
   }
 

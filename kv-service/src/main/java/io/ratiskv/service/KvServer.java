@@ -82,6 +82,8 @@ public final class KvServer implements AutoCloseable {
    *     but the server was a member before and cannot rejoin automatically
    * @throws IOException if startup fails, for example because the data directory is unusable or a
    *     port is in use; the message gives the cause and the remedy
+   * @throws IllegalArgumentException if the data was moved or copied, and the members in {@code
+   *     config} lack one of its members or lead to its running original
    */
   public static KvServer start(ServerConfig config, Fatal fatal) throws IOException {
     return start(config, fatal, other -> true);
@@ -246,7 +248,7 @@ public final class KvServer implements AutoCloseable {
       directory.prepareRaft(ratis.self(), ratis.members(), ratis.storage(), steps);
       AddressBook addresses =
           AddressBook.of(ratis.self(), ratis.members(), directory.storedMembers(ratis.self()));
-      CopyCheck.run(config, directory.incarnation(), addresses, context.security());
+      CopyCheck.run(config, directory.incarnation().epoch(), addresses, context.security());
       rejoin.check(directory);
       PeerGate gate = new PeerGate(context.hooks().isConnected());
       raft = new RatisServer(ratis, directory, addresses, gate, steps, context.fatal());

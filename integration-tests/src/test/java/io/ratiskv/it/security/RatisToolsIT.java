@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.JvmServers;
+import io.ratiskv.it.Settled;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
@@ -34,6 +35,7 @@ import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
+import org.apache.ratis.protocol.GroupInfoReply;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
@@ -208,6 +210,46 @@ class RatisToolsIT {
           .extracting(RaftPeer::getAdminAddress)
           .containsExactlyInAnyOrder("127.0.0.1:" + admin, "127.0.0.2:" + admin);
     }
+  }
+
+  @Test
+  void aMovedClusterShowsOnlyItsNewAddresses() throws IOException {
+    List<Member> before = twoMembers();
+    servers.startTogether(before.stream().map(each -> config(each, before).build()).toList());
+    Settled.await(before);
+    servers.killAll();
+    List<Member> after = twoMembers();
+    Member.Endpoint admin = endpoint();
+    servers.startTogether(
+        List.of(
+            config(after.get(0), after).ratisAdmin(admin).build(),
+            config(after.get(1), after).build()));
+    Settled.await(after);
+
+    RaftPeer first = RaftPeer.newBuilder().setId("n1").setAddress(admin.toString()).build();
+    try (RaftClient client =
+        RaftClient.newBuilder()
+            .setProperties(new RaftProperties())
+            .setRaftGroup(RaftGroup.valueOf(RaftGroupId.randomId(), first))
+            .build()) {
+      var groups = client.getGroupManagementApi(first.getId());
+      GroupInfoReply info = groups.info(groups.list().getGroupIds().get(0));
+      String shown =
+          List.of(info.getGroup(), info.getRoleInfoProto(), info.getCommitInfos(), info.getConf())
+              .toString();
+      assertThat(shown)
+          .contains(after.stream().map(each -> each.raft().toString()).toList())
+          .doesNotContain(before.stream().map(each -> each.raft().toString()).toList());
+    }
+  }
+
+  private static List<Member> twoMembers() {
+    return List.of(
+        new Member("n1", endpoint(), endpoint()), new Member("n2", endpoint(), endpoint()));
+  }
+
+  private ServerConfig.Builder config(Member self, List<Member> members) {
+    return ServerConfig.builder("tools", self.id(), members, folder.resolve(self.id()));
   }
 
   @Test

@@ -138,7 +138,7 @@ public final class RatisRaft implements Raft {
     Peer peer = addresses.all(division.getRaftConf()).get(id.toString());
     return Leader.newBuilder()
         .setServer(id.toString())
-        .setEndpoint(peer == null ? "" : peer.client())
+        .setEndpoint(peer == null || AddressBook.isUnknown(peer) ? "" : peer.client())
         .setTerm(info.getCurrentTerm())
         .build();
   }

@@ -3,6 +3,7 @@ package io.ratiskv.service.bootstrap;
 import io.ratiskv.protocol.ClusterIdentity;
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.MemberList;
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.FormerCluster;
@@ -162,7 +163,9 @@ public final class MembershipWatch implements Closeable {
           "The servers setting of {} does not list all members. Update it to {}: if this server"
               + " loses its data, it finds its cluster only through that setting",
           config.id(),
-          members.stream().map(Peer::toString).collect(Collectors.joining(",")));
+          members.stream()
+              .map(each -> AddressBook.isUnknown(each) ? each.id() + "=ADDRESSES" : each.toString())
+              .collect(Collectors.joining(",")));
     }
   }
 

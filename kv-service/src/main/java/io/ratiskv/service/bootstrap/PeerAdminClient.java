@@ -7,9 +7,11 @@ import io.ratiskv.protocol.v1.AddMemberRequest;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.BootstrapState;
 import io.ratiskv.protocol.v1.GetBootstrapStateRequest;
+import io.ratiskv.protocol.v1.GetMemberStatusesRequest;
 import io.ratiskv.protocol.v1.GetStatusRequest;
 import io.ratiskv.protocol.v1.ListMembersRequest;
 import io.ratiskv.protocol.v1.MemberList;
+import io.ratiskv.protocol.v1.MemberStatuses;
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.ratis.Waiting;
@@ -141,6 +143,12 @@ public final class PeerAdminClient {
         call(endpoint, TIMEOUT, stub -> stub.getStatus(GetStatusRequest.getDefaultInstance()));
     cluster.verify(status.getCluster(), status.getEpoch());
     return status;
+  }
+
+  /** Has a server ask its other members for their statuses. Throws like {@link #status}. */
+  MemberStatuses memberStatuses(String endpoint, List<String> except) {
+    var request = GetMemberStatusesRequest.newBuilder().addAllExcept(except).build();
+    return call(endpoint, TIMEOUT, stub -> stub.getMemberStatuses(request));
   }
 
   /** Returns the members, as listed by a leader with a quorum. Throws like {@link #status}. */

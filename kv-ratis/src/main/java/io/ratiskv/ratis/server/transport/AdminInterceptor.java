@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -15,6 +16,7 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.grpc.AdminProtocolServiceGrpc;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.com.google.common.net.InetAddresses;
+import org.apache.ratis.thirdparty.com.google.protobuf.Message;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.Grpc;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
@@ -89,13 +91,9 @@ record AdminInterceptor(RaftConfig.Port port, RaftServer server, ServerServiceDe
     InetAddress bound = new InetSocketAddress(port.host(), 0).getAddress();
     boolean isLoopback = bound != null && bound.isLoopbackAddress();
     String used = Objects.requireNonNullElse(call.getAuthority(), port.toString());
-    GroupInfoReplyProto.Builder complete = info.toBuilder();
-    Map<String, Peer> members = members(info);
+    GroupInfoReplyProto.Builder complete =
+        (GroupInfoReplyProto.Builder) withAddresses(info, members(info)).toBuilder();
     for (RaftPeerProto.Builder peer : complete.getGroupBuilder().getPeersBuilderList()) {
-      Peer member = members.get(peer.getId().toStringUtf8());
-      if (member != null) {
-        peer.setAddress(member.raft()).setClientAddress(member.client());
-      }
       String address = peer.getAddress();
       boolean own = peer.getId().equals(server.getId().toByteString());
       String host = address.substring(0, address.lastIndexOf(':'));
@@ -103,6 +101,32 @@ record AdminInterceptor(RaftConfig.Port port, RaftServer server, ServerServiceDe
       peer.setAdminAddress(isServedHere ? used : host + ":" + port.number());
     }
     return complete.build();
+  }
+
+  /** Replaces the stored addresses of the members, wherever a message names one. */
+  private static Message withAddresses(Message message, Map<String, Peer> members) {
+    if (message instanceof RaftPeerProto peer) {
+      Peer member = members.get(peer.getId().toStringUtf8());
+      return member == null
+          ? peer
+          : peer.toBuilder().setAddress(member.raft()).setClientAddress(member.client()).build();
+    }
+    Message.Builder copy = message.toBuilder();
+    message
+        .getAllFields()
+        .forEach(
+            (field, value) -> {
+              if (value instanceof Message part) {
+                copy.setField(field, withAddresses(part, members));
+              } else if (value instanceof List<?> parts) {
+                for (int i = 0; i < parts.size(); i++) {
+                  if (parts.get(i) instanceof Message part) {
+                    copy.setRepeatedField(field, i, withAddresses(part, members));
+                  }
+                }
+              }
+            });
+    return copy.build();
   }
 
   /** Returns the members at the addresses to use; none if the server has just closed. */
