@@ -416,14 +416,18 @@ public final class KvCluster
   }
 
   /**
-   * Waits until all running servers have applied the same entries as the leader, and compares their
-   * digests.
+   * Waits until all running servers have applied the same entries, including every write that was
+   * acknowledged before this call, and compares their digests.
    */
   public KvState.DigestAt awaitEqualDigests() {
+    long committed = committedIndex();
     List<KvState.DigestAt> digests = new ArrayList<>();
     Eventually.until(
-        "all servers have applied as much as the leader",
+        "all servers have applied the same entries, at least up to " + committed,
         () -> {
+          if (!haveAllApplied(committed)) {
+            return false;
+          }
           digests.clear();
           servers().up().forEach(id -> digests.add(state(id).digest()));
           return digests.stream().mapToLong(KvState.DigestAt::index).distinct().count() == 1
@@ -431,6 +435,18 @@ public final class KvCluster
         });
     assertThat(digests).as("digests of %s", servers().up()).containsOnly(digests.get(0));
     return digests.get(0);
+  }
+
+  /**
+   * Waits for a leader, and returns an index that covers every acknowledged write. An applied index
+   * or a digest may not, because a leader replies while it is still applying the entry.
+   */
+  private long committedIndex() {
+    return division(leader()).getRaftLog().getLastCommittedIndex();
+  }
+
+  private boolean haveAllApplied(long index) {
+    return servers().up().stream().allMatch(id -> info(id).getLastAppliedIndex() >= index);
   }
 
   /** Returns the state of each server, for a log or an error message. */
