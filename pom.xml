@@ -38,7 +38,6 @@
     <module>kv-client</module>
     <module>integration-tests</module>
     <module>integration-tests/examples</module>
-    <module>integration-tests/spring-boot-example</module>
     <module>integration-tests/support</module>
 
     <module>extensions/kv-client-micrometer</module>
@@ -47,7 +46,6 @@
     <module>extensions/kv-redis</module>
     <module>extensions/kv-rocksdb</module>
     <module>extensions/kv-spring-boot-starter</module>
-    <module>extensions/kv-spring-boot-starter/spring-boot-4</module>
     <module>extensions/kv-testkit</module>
 
     <module>distribution/kv-bom</module>
@@ -435,6 +433,9 @@
                 <!-- These belong to no module, so the root project checks them. -->
                 <include>examples/*.java</include>
                 <include>examples/*/src/main/java/**/*.java</include>
+                <!-- Likewise the modules that only a profile adds. -->
+                <include>extensions/kv-spring-boot-starter/spring-boot-4/src/**/*.java</include>
+                <include>integration-tests/spring-boot-example/src/**/*.java</include>
               </includes>
               <googleJavaFormat>
                 <version>${google-java-format.version}</version>
@@ -749,6 +750,11 @@
     <profile>
       <!-- The second test level: adds the tests marked @Slow, and more random trials with new seeds. -->
       <id>full</id>
+      <!-- The applications of Spring Boot 4, which need about 30 MB of further libraries. -->
+      <modules>
+        <module>extensions/kv-spring-boot-starter/spring-boot-4</module>
+        <module>integration-tests/spring-boot-example</module>
+      </modules>
       <properties>
         <excludedGroups>before-release,on-request</excludedGroups>
         <forkCount>${test.forks.full}</forkCount>
@@ -792,6 +798,10 @@
       <!-- Formatting, compiler warnings, Error Prone and NullAway: mvn clean test-compile -Pchecks
            Without "clean", the compiler skips the modules that are already compiled. -->
       <id>checks</id>
+      <modules>
+        <module>extensions/kv-spring-boot-starter/spring-boot-4</module>
+        <module>integration-tests/spring-boot-example</module>
+      </modules>
       <build>
         <plugins>
           <plugin>
