@@ -67,10 +67,15 @@
 
     <!-- Tests. Surefire and Failsafe both read these properties; see also the profile "full". -->
     <argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Duser.language=en -Duser.country=US -Djdk.tls.server.enableSessionTicketExtension=false ${test.jdk.flags} ${test.module.flags} @{test.coverage.agent}</argLine>
-    <excludedGroups>slow,before-release,on-request</excludedGroups>
+    <!-- The tags that are excluded even if a test is selected by name. -->
+    <excludedGroups>on-request</excludedGroups>
     <forkCount>${test.forks}</forkCount>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <test.coverage.agent/>
+    <!-- The tags that the level excludes, and those that Failsafe and Surefire therefore exclude. -->
+    <test.excluded.level>slow,before-release,on-request</test.excluded.level>
+    <test.excluded.integration>${test.excluded.level}</test.excluded.integration>
+    <test.excluded.unit>${test.excluded.level}</test.excluded.unit>
     <!-- How many of a module's test classes run concurrently, in each level. Waits overlap, but each JVM costs seconds. -->
     <test.forks>1</test.forks>
     <test.forks.full>2</test.forks.full>
@@ -503,6 +508,7 @@
               <LC_ALL>${test.locale}</LC_ALL>
             </environmentVariables>
             <excludedEnvironmentVariables>${test.hidden.variables}</excludedEnvironmentVariables>
+            <excludedGroups>${test.excluded.integration}</excludedGroups>
             <forkedProcessTimeoutInSeconds>${test.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <runOrder>alphabetical</runOrder>
             <systemPropertyVariables>
@@ -511,7 +517,7 @@
               <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
               <junit.jupiter.tempdir.cleanup.mode.default>on_success</junit.jupiter.tempdir.cleanup.mode.default>
               <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
-              <test.excluded>${excludedGroups}</test.excluded>
+              <test.excluded>${test.excluded.integration}</test.excluded>
               <test.full>${test.full}</test.full>
               <test.reports>${project.build.directory}/failsafe-reports</test.reports>
             </systemPropertyVariables>
@@ -560,6 +566,7 @@
               <LC_ALL>${test.locale}</LC_ALL>
             </environmentVariables>
             <excludedEnvironmentVariables>${test.hidden.variables}</excludedEnvironmentVariables>
+            <excludedGroups>${test.excluded.unit}</excludedGroups>
             <forkedProcessTimeoutInSeconds>${test.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <runOrder>alphabetical</runOrder>
             <systemPropertyVariables>
@@ -568,7 +575,7 @@
               <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
               <junit.jupiter.tempdir.cleanup.mode.default>on_success</junit.jupiter.tempdir.cleanup.mode.default>
               <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
-              <test.excluded>${excludedGroups}</test.excluded>
+              <test.excluded>${test.excluded.unit}</test.excluded>
               <test.full>${test.full}</test.full>
               <test.reports>${project.build.directory}/surefire-reports</test.reports>
             </systemPropertyVariables>
@@ -756,8 +763,8 @@
         <module>integration-tests/spring-boot-example</module>
       </modules>
       <properties>
-        <excludedGroups>before-release,on-request</excludedGroups>
         <forkCount>${test.forks.full}</forkCount>
+        <test.excluded.level>before-release,on-request</test.excluded.level>
         <test.full>true</test.full>
         <test.releases.phase>process-test-classes</test.releases.phase>
       </properties>
@@ -766,8 +773,8 @@
       <!-- With "full": runs only the tests marked @BeforeRelease. See .ci/before-release. -->
       <id>before-release</id>
       <properties>
-        <excludedGroups>on-request</excludedGroups>
         <groups>before-release</groups>
+        <test.excluded.level>on-request</test.excluded.level>
         <test.releases>all</test.releases>
       </properties>
     </profile>
@@ -780,7 +787,7 @@
         </property>
       </activation>
       <properties>
-        <excludedGroups>on-request</excludedGroups>
+        <test.excluded.unit>${excludedGroups}</test.excluded.unit>
       </properties>
     </profile>
     <profile>
@@ -791,7 +798,7 @@
         </property>
       </activation>
       <properties>
-        <excludedGroups>on-request</excludedGroups>
+        <test.excluded.integration>${excludedGroups}</test.excluded.integration>
       </properties>
     </profile>
     <profile>
@@ -1020,6 +1027,7 @@
         <it.test>SoakIT</it.test>
         <!-- Other modules have integration tests too. -->
         <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
+        <test.excluded.integration>${excludedGroups}</test.excluded.integration>
         <!-- A new seed for each run. -->
         <test.full>true</test.full>
         <test.timeout.mode>disabled</test.timeout.mode>
