@@ -3,6 +3,7 @@ package io.ratiskv.ratis.server.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class PurgedSegmentsTest {
   private static final int LIMIT = 3;
+  private static final File DESCRIPTORS = new File("/proc/self/fd");
 
   private final Semaphore descriptors = new Semaphore(LIMIT);
   private final Queue<Runnable> background = new ArrayDeque<>();
@@ -37,14 +39,14 @@ class PurgedSegmentsTest {
     purge(
         38,
         index -> {
-          assertThat(openFiles()).isEqualTo(2);
+          assertOpenFiles(2);
           return CompletableFuture.completedFuture(index);
         });
-    assertThat(openFiles()).isEqualTo(2);
+    assertOpenFiles(2);
 
     background.remove().run();
 
-    assertThat(openFiles()).isZero();
+    assertOpenFiles(0);
   }
 
   @Test
@@ -54,9 +56,9 @@ class PurgedSegmentsTest {
     purge(60, index -> CompletableFuture.completedFuture(purged.complete(index)));
 
     assertThat(purged).isCompletedWithValue(60L);
-    assertThat(openFiles()).isEqualTo(LIMIT);
+    assertOpenFiles(LIMIT);
     background.remove().run();
-    assertThat(openFiles()).isZero();
+    assertOpenFiles(0);
   }
 
   @Test
@@ -69,14 +71,27 @@ class PurgedSegmentsTest {
         };
 
     assertThatThrownBy(() -> purge(29, closed)).hasMessage("closed");
-    assertThat(openFiles()).isZero();
+    assertOpenFiles(0);
   }
 
   private void purge(long index, LongFunction<Future<?>> ratis) {
     new PurgedSegments(directory.toFile(), ratis, descriptors, background::add).purge(index);
   }
 
-  private int openFiles() {
-    return LIMIT - descriptors.availablePermits();
+  /** Checks the permits that are in use, and on Linux also the descriptors themselves. */
+  private void assertOpenFiles(int expected) {
+    assertThat(LIMIT - descriptors.availablePermits()).as("permits in use").isEqualTo(expected);
+    if (DESCRIPTORS.isDirectory()) {
+      assertThat(DESCRIPTORS.listFiles(this::isSegment)).as("open segments").hasSize(expected);
+    }
+  }
+
+  private boolean isSegment(File descriptor) {
+    try {
+      return Files.readSymbolicLink(descriptor.toPath()).startsWith(directory.toRealPath());
+    } catch (IOException e) {
+      // It was closed meanwhile, like the one that listed the descriptors.
+      return false;
+    }
   }
 }
