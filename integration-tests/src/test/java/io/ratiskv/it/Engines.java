@@ -68,11 +68,16 @@ public enum Engines {
   /** Like {@link #awaitEqualBackups(List)}, with an operator's credentials; null for plaintext. */
   public static void awaitEqualBackups(List<String> endpoints, @Nullable Tls tls) {
     try (KvAdmin admin = KvAdmin.withTimeout(Eventually.TIMEOUT, tls)) {
+      // Otherwise all could export the state before the last acknowledged write.
+      long committed =
+          endpoints.stream().mapToLong(at -> admin.status(at).raft().commitIndex()).max().orElse(0);
       Eventually.eventually(
           "all servers export the same bytes",
           () -> {
             Set<ByteBuffer> backups = new HashSet<>();
             for (String endpoint : endpoints) {
+              assertThat(admin.status(endpoint).raft().appliedIndex())
+                  .isGreaterThanOrEqualTo(committed);
               ByteArrayOutputStream out = new ByteArrayOutputStream();
               admin.staleBackup(endpoint, out);
               backups.add(ByteBuffer.wrap(out.toByteArray()));

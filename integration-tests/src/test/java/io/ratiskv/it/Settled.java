@@ -6,6 +6,7 @@ import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.service.config.Member;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -47,5 +48,36 @@ public final class Settled {
                       .distinct())
               .hasSize(1);
         });
+  }
+
+  /**
+   * Waits until the servers have applied the same entries, including every write that was
+   * acknowledged before this call, and compares their digests.
+   *
+   * <p>A leader replies while it is still applying an entry, so only the commit index of a ready
+   * leader covers those writes. A status samples the applied index and the digest at different
+   * moments, so the digest's own index must match too.
+   */
+  public static <S> void awaitEqualDigests(
+      List<S> servers, Function<S, Optional<ServerStatus>> status) {
+    await(servers, status);
+    List<ServerStatus> all = new ArrayList<>();
+    Eventually.eventually(
+        "all servers have applied the same entries",
+        () -> {
+          all.clear();
+          servers.forEach(server -> status.apply(server).ifPresent(all::add));
+          assertThat(all)
+              .hasSameSizeAs(servers)
+              .allMatch(each -> each.raft().commitIndex() == each.raft().appliedIndex())
+              .extracting(each -> each.raft().appliedIndex())
+              .containsOnly(all.get(0).raft().appliedIndex());
+          assertThat(all)
+              .extracting(each -> each.data().digestIndex())
+              .containsOnly(all.get(0).data().digestIndex());
+        });
+    assertThat(all.stream().map(each -> each.data().digest()).distinct())
+        .as("digests of %s", all)
+        .hasSize(1);
   }
 }

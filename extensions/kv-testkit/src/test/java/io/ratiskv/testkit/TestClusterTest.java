@@ -70,15 +70,15 @@ class TestClusterTest {
     kv.put("rows/1", "a");
     // A follower's snapshot could otherwise precede the put.
     try (KvAdmin admin = KvAdmin.withTimeout(TIMEOUT)) {
-      long applied =
+      long committed =
           cluster.endpoints().stream()
-              .mapToLong(each -> admin.status(each).raft().appliedIndex())
+              .mapToLong(each -> admin.status(each).raft().commitIndex())
               .max()
               .orElseThrow();
       for (String endpoint : cluster.endpoints()) {
         await()
             .atMost(TIMEOUT)
-            .until(() -> admin.status(endpoint).raft().appliedIndex() >= applied);
+            .until(() -> admin.status(endpoint).raft().appliedIndex() >= committed);
       }
     }
     cluster.snapshotNow();

@@ -46,16 +46,20 @@ final class LostAnswers implements Fault {
     // A long wait for more would let the sessions expire, and their replies with them.
     Pause.until(Duration.ofSeconds(1), () -> unheard() >= ENOUGH);
     // Followers learn the commit index slightly later, with the next message.
-    long applied = cluster.ids().stream().mapToLong(this::applied).max().orElse(0);
-    Pause.until(TIMEOUT, () -> cluster.ids().stream().allMatch(id -> applied(id) >= applied));
+    long committed = cluster.ids().stream().mapToLong(this::committed).max().orElse(0);
+    Pause.until(TIMEOUT, () -> cluster.ids().stream().allMatch(id -> applied(id) >= committed));
     down = true;
     cluster.ids().forEach(cluster::snapshot);
     cluster.ids().forEach(cluster::kill);
     return "all";
   }
 
+  private long committed(String id) {
+    return cluster.division(id).getRaftLog().getLastCommittedIndex();
+  }
+
   private long applied(String id) {
-    return cluster.state(id).digest().index();
+    return cluster.division(id).getInfo().getLastAppliedIndex();
   }
 
   private long unheard() {

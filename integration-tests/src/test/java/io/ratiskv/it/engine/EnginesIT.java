@@ -69,8 +69,8 @@ class EnginesIT {
       ledger.verify(kv);
       assertMirrors(mirror);
     }
-    assertThat(servers.status(0).data().expiringKeys()).isEqualTo(3);
     servers.awaitAgreement();
+    assertThat(servers.status(0).data().expiringKeys()).isEqualTo(3);
   }
 
   private void writeAndRead() {

@@ -130,6 +130,7 @@ class OlderReleasesIT {
       try (KvClient kv = servers.client().build()) {
         kv.deleteRange(KeyRange.prefix(BALLAST));
       }
+      servers.awaitCurrent(0);
       // A follower of release 0.1.0 serves no backups.
       if (release != Release.V0_1_0) {
         Engines.awaitEqualBackups(List.of(servers.endpoint(0), endpoint));

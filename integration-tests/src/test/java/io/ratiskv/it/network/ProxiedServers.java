@@ -134,19 +134,9 @@ public final class ProxiedServers extends JvmServers implements AutoCloseable {
         .getValue();
   }
 
-  /** Waits until all servers have the same applied index and digest. */
+  /** Waits until all servers have every acknowledged write, and compares their digests. */
   public void awaitEqualDigests() {
-    Eventually.eventually(
-        "all servers have the same state",
-        () -> {
-          List<ServerStatus> all = IDS.stream().flatMap(id -> status(id).stream()).toList();
-          assertThat(all).hasSameSizeAs(IDS);
-          assertThat(
-                  all.stream()
-                      .map(each -> List.of(each.raft().appliedIndex(), each.data().digest()))
-                      .distinct())
-              .hasSize(1);
-        });
+    Settled.awaitEqualDigests(IDS, this::status);
   }
 
   @Override

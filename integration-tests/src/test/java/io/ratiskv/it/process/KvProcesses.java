@@ -1,7 +1,5 @@
 package io.ratiskv.it.process;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
@@ -216,11 +214,11 @@ public final class KvProcesses implements AutoCloseable {
     return found.get(0);
   }
 
-  /** Returns a follower, once it has caught up with the leader's current applied index. */
+  /** Returns a follower, once it has caught up with the leader's current commit index. */
   public ServerProcess follower() {
     ServerProcess leader = leader();
     ServerProcess follower = allBut(leader).get(0);
-    long index = leader.status().map(status -> status.raft().appliedIndex()).orElse(1L);
+    long index = leader.status().map(status -> status.raft().commitIndex()).orElse(1L);
     Eventually.until(
         follower.id() + " has what the leader had",
         () -> follower.status().filter(now -> now.raft().appliedIndex() >= index).isPresent());
@@ -257,30 +255,9 @@ public final class KvProcesses implements AutoCloseable {
         });
   }
 
-  /**
-   * Waits until all servers have applied the same entries, and compares their digests. A status
-   * samples the applied index and the digest at different moments, so the digest's own index must
-   * match too.
-   */
+  /** Waits until all servers have every acknowledged write, and compares their digests. */
   public void awaitEqualDigests() {
-    List<ServerStatus> all = new ArrayList<>();
-    Eventually.eventually(
-        "all servers have applied the same entries",
-        () -> {
-          all.clear();
-          servers.values().forEach(server -> server.status().ifPresent(all::add));
-          assertThat(all).hasSameSizeAs(servers.values());
-          assertThat(all)
-              .allMatch(status -> status.raft().commitIndex() == status.raft().appliedIndex())
-              .extracting(status -> status.raft().appliedIndex())
-              .containsOnly(all.get(0).raft().appliedIndex());
-          assertThat(all)
-              .extracting(status -> status.data().digestIndex())
-              .containsOnly(all.get(0).data().digestIndex());
-        });
-    assertThat(all.stream().map(status -> status.data().digest()).distinct())
-        .as("digests of %s", all)
-        .hasSize(1);
+    Settled.awaitEqualDigests(all(), ServerProcess::status);
   }
 
   /** Returns a description of each unexpected server exit. */
