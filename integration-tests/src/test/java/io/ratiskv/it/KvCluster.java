@@ -180,6 +180,7 @@ public final class KvCluster
     Eventually.until(
         "all servers follow one leader",
         () -> presentLeader().filter(this::isFollowedByAll).isPresent());
+    assertThat(committedIndex()).as("where the log starts").isGreaterThanOrEqualTo(startIndex);
   }
 
   private boolean isFollowedByAll(String leader) {

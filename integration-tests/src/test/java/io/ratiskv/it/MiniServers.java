@@ -105,9 +105,12 @@ final class MiniServers {
   }
 
   private void writeEmptySnapshot(String id, long index) throws IOException {
-    Path directory = folder(id).toPath().resolve(raft.getGroupId().getUuid() + "/sm");
+    Path group = folder(id).toPath().resolve(raft.getGroupId().getUuid().toString());
+    // Without a vote file, Ratis would format the directory, and delete the snapshot.
+    Path current = Files.createDirectories(group.resolve("current"));
+    Files.writeString(current.resolve("raft-meta"), "term=1\nvotedFor=\n");
     DurableFiles.write(
-        Files.createDirectories(directory).resolve(SnapshotFile.name(1, index)),
+        Files.createDirectories(group.resolve("sm")).resolve(SnapshotFile.name(1, index)),
         out -> SnapshotWriter.write(KvState.empty(0, FeatureLevel.NEWEST).view(1, index), out));
   }
 
