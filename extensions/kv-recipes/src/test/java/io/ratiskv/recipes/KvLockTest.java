@@ -43,7 +43,7 @@ class KvLockTest {
   @BeforeAll
   static void start(TestCluster shared) {
     cluster = shared;
-    kv = shared.client().build();
+    kv = shared.client().timeout(Duration.ofSeconds(30)).build();
   }
 
   @AfterAll

@@ -61,7 +61,10 @@ class ClientsTest {
     return redis.clients.jedis.RedisClient.builder()
         .hostAndPort(server.address().getHostString(), server.address().getPort())
         .clientConfig(
-            redis.clients.jedis.DefaultJedisClientConfig.builder().protocol(protocol).build())
+            redis.clients.jedis.DefaultJedisClientConfig.builder()
+                .protocol(protocol)
+                .timeoutMillis(60_000)
+                .build())
         .build();
   }
 

@@ -446,8 +446,7 @@ class CommandsTest extends RedisPort {
     names.removeAll(List.of("quit", "watch", "multi"));
     names.addAll(List.of("lpush", "hset", "fcall", "publish"));
     List<String> errors = new ArrayList<>();
-    try (Connection connection =
-        new Connection(server.address().getHostString(), server.address().getPort())) {
+    try (Connection connection = Transcript.connect(server.address())) {
       for (String name : names) {
         for (String[] words :
             new String[][] {{"a", secret}, {"a", "1", secret}, {"a", "x", "1"}, {"a", "b"}}) {

@@ -10,6 +10,8 @@ import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -69,13 +71,11 @@ class LuaDifferentialTest extends RedisPort {
       abort("redis-server is not installed");
     }
     await().atMost(Duration.ofSeconds(30)).ignoreExceptions().until(() -> connects(port));
-    ours = new Connection(server.address().getHostString(), server.address().getPort());
-    ours.setSoTimeout(60_000);
+    ours = Transcript.connect(server.address());
   }
 
   private static boolean connects(int port) {
-    redis = new Connection("127.0.0.1", port);
-    redis.setSoTimeout(60_000);
+    redis = Transcript.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
     return redis.ping();
   }
 

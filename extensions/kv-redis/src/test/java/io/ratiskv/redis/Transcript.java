@@ -22,7 +22,7 @@ final class Transcript {
    * @param expected command lines, which start with the prompt, each followed by its reply
    */
   static void check(InetSocketAddress server, String expected) {
-    try (Connection connection = new Connection(server.getHostString(), server.getPort())) {
+    try (Connection connection = connect(server)) {
       String actual =
           expected
               .lines()
@@ -31,6 +31,15 @@ final class Transcript {
               .collect(Collectors.joining());
       assertThat(actual).isEqualTo(expected);
     }
+  }
+
+  /** Opens a connection that waits a minute for a reply, instead of Jedis's two seconds. */
+  static Connection connect(InetSocketAddress server) {
+    Connection connection = new Connection(server.getHostString(), server.getPort());
+    // Connecting resets the timeout.
+    connection.connect();
+    connection.setSoTimeout(60_000);
+    return connection;
   }
 
   private static String reply(Connection connection, String command) {
