@@ -13,12 +13,17 @@ import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Outcome;
 import io.ratiskv.client.PutResult;
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.v1.ServerMessage;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -265,6 +270,31 @@ class BasicOperationsIT {
       assertThat(first).isPositive().isLessThan(second);
       assertThat(kv.put("both", "new", If.version(first))).isEqualTo(new PutResult(false, second));
       assertThat(kv.put("both", "new", If.version(second)).applied()).isTrue();
+    }
+  }
+
+  @Test
+  void sessionsOpenedAtTheSameTimeHaveDifferentIds() {
+    // Fifty concurrent opens share one or a few log entries.
+    Set<Long> sessions = new HashSet<>();
+    try (RawClient client = cluster.raw(cluster.leader())) {
+      List<ByteString> nonces = Stream.generate(Messages::nonce).limit(50).toList();
+      nonces.forEach(nonce -> client.send(Messages.open(nonce)));
+      for (ByteString nonce : nonces) {
+        ServerMessage opened =
+            client.await("a session", m -> m.hasOpened() && m.getOpened().getNonce().equals(nonce));
+        assertThat(sessions.add(opened.getOpened().getSession()))
+            .as("session %d was given once", opened.getOpened().getSession())
+            .isTrue();
+      }
+      // Each session can use sequence number 1 independently.
+      for (long session : sessions) {
+        client.send(Messages.batch(session, 1, 1, Messages.append("fifty", "x")));
+      }
+      for (long session : sessions) {
+        assertThat(client.answer(session, 1).getApplied().getDuplicate()).isFalse();
+      }
+      assertThat(client.read(1, "fifty")).hasSize(50);
     }
   }
 

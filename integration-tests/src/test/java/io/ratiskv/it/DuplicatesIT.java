@@ -15,10 +15,8 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
@@ -278,31 +276,6 @@ class DuplicatesIT {
       // The next leader returns the same session too.
       cluster.elect(cluster.followers().get(0));
       assertThat(session.reopen()).isEqualTo(session.id());
-    }
-  }
-
-  @Test
-  void sessionsOpenedAtTheSameTimeHaveDifferentIds() {
-    // Fifty concurrent opens share one or a few log entries.
-    Set<Long> sessions = new HashSet<>();
-    try (RawClient client = cluster.raw(cluster.leader())) {
-      List<ByteString> nonces = Stream.generate(Messages::nonce).limit(50).toList();
-      nonces.forEach(nonce -> client.send(Messages.open(nonce)));
-      for (ByteString nonce : nonces) {
-        ServerMessage opened =
-            client.await("a session", m -> m.hasOpened() && m.getOpened().getNonce().equals(nonce));
-        assertThat(sessions.add(opened.getOpened().getSession()))
-            .as("session %d was given once", opened.getOpened().getSession())
-            .isTrue();
-      }
-      // Each session can use sequence number 1 independently.
-      for (long session : sessions) {
-        client.send(Messages.batch(session, 1, 1, Messages.append(key, "x")));
-      }
-      for (long session : sessions) {
-        assertThat(client.answer(session, 1).getApplied().getDuplicate()).isFalse();
-      }
-      assertThat(client.read(1, key)).hasSize(50);
     }
   }
 

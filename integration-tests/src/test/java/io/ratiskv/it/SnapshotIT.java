@@ -294,6 +294,12 @@ class SnapshotIT {
         cluster.awaitEqualDigests();
       }
     }
+  }
+
+  /** Snapshots that an operator requests. An election would add an entry between two of them. */
+  @Nested
+  class ByAnOperator {
+    @RegisterExtension final KvCluster cluster = KvCluster.of(3).withStableLeader();
 
     @Test
     void aSnapshotTakenByAnOperatorHoldsTheLatestState() {
