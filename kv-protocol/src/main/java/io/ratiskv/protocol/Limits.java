@@ -169,6 +169,15 @@ public final class Limits {
   /** The most watches that one batch announces. */
   public static final int MAX_STARTING_WATCHES = 1024;
 
+  /**
+   * The maximum number of protobuf fields in a request on the client port. Nested and unknown
+   * fields count, and so does each element of a repeated field, but a bytes field, such as a
+   * batch's operations, counts once. The valid request with the most fields is a batch with {@link
+   * #MAX_STARTING_WATCHES} watches that set all ten of their fields: 11,269 in all. The rest is
+   * room for the fields of later versions.
+   */
+  public static final int MAX_REQUEST_FIELDS = 16 * MAX_STARTING_WATCHES;
+
   /** What a reply costs of a watch's credit besides its encoded size, in bytes. */
   public static final int REPLY_OVERHEAD_BYTES = 256;
 

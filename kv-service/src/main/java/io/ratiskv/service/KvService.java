@@ -230,19 +230,21 @@ public final class KvService implements AutoCloseable {
     raft.onLeaderChange(() -> checkExecutor.execute(() -> run(clients::announceLeader)));
     replies = new ReplyMemory(raft::isLeader);
     Relay relay = new Relay(raft, outgoing, gate, metrics);
-    server =
+    var port =
         ClientPort.open(address, security)
             // Handlers only validate, queue and submit requests, which is cheaper than a thread
             // handoff.
             .directExecutor()
             .addTransportFilter(relay)
             .intercept(new ClusterCheck(cluster))
-            .intercept(replies)
-            .addService(ServerInterceptors.intercept(clients, CallOrigin.interceptor(), relay))
-            .addService(ServerInterceptors.intercept(diagnostics, relay))
-            .addService(ServerInterceptors.intercept(admin, relay))
-            .addService(new PeerHandler(raft, gate))
-            .build();
+            .intercept(replies);
+    server =
+        ClientPort.build(
+            port,
+            ServerInterceptors.intercept(clients, CallOrigin.interceptor(), relay),
+            ServerInterceptors.intercept(diagnostics, relay),
+            ServerInterceptors.intercept(admin, relay),
+            new PeerHandler(raft, gate).bindService());
   }
 
   /**

@@ -283,10 +283,10 @@ public final class FirstStart {
     InetSocketAddress address = config.clientListener().address();
     ServerInterceptor onlyBootstrap = new OnlyBootstrap();
     Server server =
-        ClientPort.open(address, security)
-            .addService(ServerInterceptors.intercept(admin, onlyBootstrap))
-            .addService(ServerInterceptors.intercept(new KvGrpc.KvImplBase() {}, onlyBootstrap))
-            .build();
+        ClientPort.build(
+            ClientPort.open(address, security),
+            ServerInterceptors.intercept(admin, onlyBootstrap),
+            ServerInterceptors.intercept(new KvGrpc.KvImplBase() {}, onlyBootstrap));
     ClientPort.listen(server, address);
     return server;
   }

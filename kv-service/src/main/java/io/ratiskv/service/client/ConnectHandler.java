@@ -114,7 +114,7 @@ final class ConnectHandler implements StreamObserver<ClientMessage> {
    * validated, so they must not enter the log, where they would count against an entry's size.
    */
   @SuppressWarnings("unchecked") // The builder of a message builds the same type.
-  private static <M extends Message> M withoutUnknownFields(M message) {
+  static <M extends Message> M withoutUnknownFields(M message) {
     return message.getUnknownFields().asMap().isEmpty()
         ? message
         : (M) message.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance()).build();

@@ -1,5 +1,7 @@
 package io.ratiskv.service.client;
 
+import static io.ratiskv.service.client.ConnectHandler.withoutUnknownFields;
+
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.KvGrpc;
 import io.ratiskv.protocol.v1.ScanReply;
@@ -100,7 +102,8 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
   }
 
   @Override
-  public void scan(ScanRequest request, StreamObserver<ScanReply> out) {
+  public void scan(ScanRequest received, StreamObserver<ScanReply> out) {
+    ScanRequest request = knownFields(received);
     var replies = (ServerCallStreamObserver<ScanReply>) out;
     switch (request.getViewCase()) {
       case OPEN_VIEW ->
@@ -110,6 +113,20 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
               request, callers.begin(Quotas.Kind.VIEW_READ, Call.OTHER), replies);
       case VIEW_NOT_SET -> scans.begin(request, begin(Call.READ), replies);
     }
+  }
+
+  /**
+   * Drops the unknown fields, because a scan keeps its request until its client has read it all.
+   */
+  static ScanRequest knownFields(ScanRequest received) {
+    ScanRequest request = withoutUnknownFields(received);
+    return switch (request.getViewCase()) {
+      case OPEN_VIEW ->
+          request.toBuilder().setOpenView(withoutUnknownFields(request.getOpenView())).build();
+      case IN_VIEW ->
+          request.toBuilder().setInView(withoutUnknownFields(request.getInView())).build();
+      case VIEW_NOT_SET -> request;
+    };
   }
 
   @Override

@@ -17,6 +17,7 @@ import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.ServerTransportFilter;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +35,10 @@ public final class ClientPort {
 
   private ClientPort() {}
 
-  /** Returns a server builder without services. It uses plaintext if {@code security} is null. */
+  /**
+   * Returns a server builder without services, which {@link #build} completes. It uses plaintext if
+   * {@code security} is null.
+   */
   public static NettyServerBuilder open(InetSocketAddress address, @Nullable Security security) {
     ClientLimits limits = security == null ? ClientLimits.DEFAULT : security.config().limits();
     CancelledStreams.silence();
@@ -67,6 +71,15 @@ public final class ClientPort {
     }
     GrpcConnections.pace(builder);
     return builder.sslContext(credentials.serverContext());
+  }
+
+  /** Builds the server of these services, with the {@link FieldLimit} on each of their requests. */
+  public static Server build(NettyServerBuilder port, ServerServiceDefinition... services) {
+    for (ServerServiceDefinition service : services) {
+      port.addService(FieldLimit.on(service));
+    }
+    // The interceptor that is added last runs first.
+    return port.intercept(new FieldLimit()).build();
   }
 
   /** Starts a server. If it cannot bind, the exception names the address and the cause. */
