@@ -13,6 +13,7 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Scan;
+import io.ratiskv.internal.KeyText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -173,11 +174,17 @@ final class InteractiveCommand extends DataCommand {
       KeyRange range = line.word().isEmpty() ? KeyRange.all() : KeyRange.prefix(line.word());
       KvClient kv = connect().withTimeout(COMPLETION);
       try (Stream<Entry> keys = kv.scan(Scan.of(range).keysOnly().limit(KEYS))) {
-        keys.forEach(entry -> found.add(new Candidate(entry.keyAsString())));
+        keys.forEach(entry -> found.add(candidate(entry)));
       } catch (KvException e) {
         // Offer no completions; running the command will report the error.
       }
     }
+  }
+
+  /** Returns the completion of a key. JLine would pass the escape sequences in its label on. */
+  private static Candidate candidate(Entry entry) {
+    return new Candidate(
+        entry.keyAsString(), KeyText.of(entry.key()), null, null, null, null, true);
   }
 
   /**

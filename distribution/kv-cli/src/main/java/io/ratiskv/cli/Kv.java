@@ -15,6 +15,7 @@ import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.PathConverter;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.console.Suggestion;
+import io.ratiskv.cli.console.TerminalStream;
 import io.ratiskv.cli.data.DataCommand.Clients;
 import io.ratiskv.cli.data.LockCommand;
 import io.ratiskv.cli.data.ReadCommands.GetCommand;
@@ -215,8 +216,11 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
     CommandLine kv = called == null ? withAllCommands() : with(List.of(called));
     kv.registerConverter(Path.class, new PathConverter())
         .setDefaultValueProvider(settings)
-        .setOut(new PrintWriter(shell.out(), true, StandardCharsets.UTF_8))
-        .setErr(new PrintWriter(shell.err(), true, StandardCharsets.UTF_8))
+        // Help has colors on a terminal, and contains no data.
+        .setOut(
+            new PrintWriter(TerminalStream.unescaped(shell.out()), true, StandardCharsets.UTF_8))
+        .setErr(
+            new PrintWriter(TerminalStream.unescaped(shell.err()), true, StandardCharsets.UTF_8))
         .setExecutionExceptionHandler(this)
         .setParameterExceptionHandler(this)
         .setExecutionStrategy(this::execute)
@@ -274,7 +278,7 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
     CommandLine kv = parsed.commandSpec().commandLine();
     settings.check(kv, this::withAllCommands);
     if (!parsed.hasSubcommand()) {
-      kv.usage(shell.err());
+      kv.usage(TerminalStream.unescaped(shell.err()));
       return ExitCode.USAGE.number();
     }
     return new CommandLine.RunLast().execute(parsed);

@@ -11,6 +11,8 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.encoder.Encoder;
 import ch.qos.logback.core.spi.ContextAwareBase;
+import io.ratiskv.cli.console.TerminalStream;
+import java.io.OutputStream;
 import java.util.List;
 
 /**
@@ -38,7 +40,14 @@ public final class LogConfiguration extends ContextAwareBase implements Configur
     throttle.start();
     context.addTurboFilter(throttle);
 
-    ConsoleAppender<ILoggingEvent> appender = new ConsoleAppender<>();
+    ConsoleAppender<ILoggingEvent> appender =
+        new ConsoleAppender<>() {
+          @Override
+          public void setOutputStream(OutputStream err) {
+            // Log messages can quote clients and other servers.
+            super.setOutputStream(TerminalStream.isStandardError() ? TerminalStream.of(err) : err);
+          }
+        };
     appender.setContext(context);
     appender.setName("STDERR");
     appender.setTarget("System.err");

@@ -77,6 +77,27 @@ class DataCommandsTest {
   }
 
   @Test
+  void aTerminalShowsTheControlCharactersThatAPipeReceives() {
+    String key = "k\7";
+    String value = "\033[2K\177\233é\t\n";
+    String shown = "\\x1b[2K\\x7f\\xc2\\x9bé\t\n";
+    kv("put", key, value);
+
+    assertThat(kv("get", key).out()).isEqualTo(value);
+    assertThat(kv("scan").out()).isEqualTo(key + "\t" + value + "\n");
+    assertThat(kv("export").out()).contains("\\u001b[2K\177\233é");
+    assertThat(Run.onTerminal(environment, "get", key).out()).isEqualTo(shown);
+    assertThat(Run.onTerminal(environment, "scan").out()).isEqualTo("k\\x07\t" + shown + "\n");
+    assertThat(Run.onTerminal(environment, "txn", "get", key).out()).contains(shown);
+    assertThat(
+            List.of(
+                Run.onTerminal(environment, "export"),
+                Run.onTerminal(environment, "scan", "--json")))
+        .as("JSON stays valid")
+        .allSatisfy(run -> assertThat(run.out()).contains("\\u001b[2K\\u007f\\u009bé"));
+  }
+
+  @Test
   void writesPrintTheirResultsAsJson() {
     assertThat(kv("put", "w/a", "five5", "--json").out())
         .matches("\\{\"key\":\"w/a\",\"version\":\\d+,\"length\":5}\n");

@@ -35,6 +35,23 @@ public final class Run {
     return kv(Map.of(), new byte[0], out, arguments);
   }
 
+  /** Runs {@code kv} from a directory whose name needs quotes, with its output on a terminal. */
+  static Run onTerminal(Map<String, String> environment, String... arguments) {
+    ByteArrayOutputStream screen = new ByteArrayOutputStream();
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+    Shell shell =
+        new Shell(
+            new ByteArrayInputStream(new byte[0]),
+            new PrintStream(screen, true, UTF_8),
+            new PrintStream(err, true, UTF_8),
+            environment,
+            false,
+            true,
+            "my tools (1)/kv");
+    int exitCode = Kv.run(shell, arguments);
+    return new Run(exitCode, screen.toByteArray(), err.toString(UTF_8));
+  }
+
   private static Run kv(
       Map<String, String> environment, byte[] input, PrintStream out, String... arguments) {
     ByteArrayOutputStream err = new ByteArrayOutputStream();

@@ -1,6 +1,7 @@
 package io.ratiskv.dist;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.testing.Slow;
@@ -10,6 +11,7 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the launcher keeps logs out of the commands' output. */
@@ -64,6 +66,23 @@ class StandardOutputIT {
 
     assertThat(Bash.run(directory, INSTALL + script, Packages.TREE))
         .isEqualTo("96\n64\n128\ndefault\n");
+  }
+
+  @Test
+  void standardErrorIsEscapedOnlyIfItIsATerminalItself() throws Exception {
+    assumeThat(Programs.isOnPath("script") && OS.LINUX.isCurrentOs()).as("script").isTrue();
+    String script =
+        """
+        export WORD=$'\\e[2K'
+        script -qc 'bin/kv get key "--$WORD" < /dev/null > /dev/null' /dev/null | grep error:
+        script -qc 'bin/kv get key "--$WORD" 2> file' /dev/null > /dev/null
+        grep error: file
+        """;
+
+    assertThat(Bash.run(directory, INSTALL + script, Packages.TREE).lines())
+        .satisfiesExactly(
+            onTerminal -> assertThat(onTerminal).contains("--\\x1b[2K"),
+            inFile -> assertThat(inFile).contains("--\033[2K"));
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.DurationConverter;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.cli.console.TerminalStream;
 import io.ratiskv.client.AccessDeniedException;
 import io.ratiskv.client.ClusterMembers;
 import io.ratiskv.client.KvAdmin;
@@ -204,7 +205,8 @@ public final class StatusCommand implements Callable<Integer> {
       view.statuses().forEach(status -> earlier.put(status.server(), status));
       // Moves the cursor to the upper left corner, and clears the screen below.
       if (!json) {
-        shell.out().print(shell.outputIsTerminal() ? "\u001b[H\u001b[J" : "\n");
+        TerminalStream.unescaped(shell.out())
+            .print(shell.outputIsTerminal() ? "\u001b[H\u001b[J" : "\n");
       }
       ExitCode code = showCluster(responses, footer);
       if (!pause(pause)) {
@@ -264,7 +266,7 @@ public final class StatusCommand implements Callable<Integer> {
   private ExitCode show(List<StatusResponse> responses, String footer) {
     ClusterView view = ClusterView.of(responses);
     if (json) {
-      responses.forEach(response -> shell.out().println(response.json()));
+      responses.forEach(response -> shell.out().println(shell.json(response.json())));
     } else {
       StatusResponse.table(responses).forEach(shell.out()::println);
       shell.out().println();

@@ -1,5 +1,6 @@
 package io.ratiskv.cli.console;
 
+import io.ratiskv.service.monitor.Json;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
@@ -17,12 +18,14 @@ import java.util.Map;
  * A command's view of its process: the standard streams and the environment.
  *
  * @param in standard input
- * @param out standard output, for the result; buffered
+ * @param out standard output, for the result; buffered. On a terminal it is a {@link
+ *     TerminalStream}
  * @param err standard error, for everything else
  * @param environment the environment variables
  * @param inputIsTerminal whether standard input is a terminal
  * @param outputIsTerminal whether standard output is a terminal
- * @param kv the command that started this program, for messages that suggest a next command
+ * @param kv the command that started this program, for messages that suggest a next command. It
+ *     needs {@link ShellWords} to be pasted
  */
 public record Shell(
     InputStream in,
@@ -33,6 +36,11 @@ public record Shell(
     boolean outputIsTerminal,
     String kv) {
 
+  /** Makes standard output escape control characters if it is a terminal. */
+  public Shell {
+    out = outputIsTerminal ? TerminalStream.of(out) : out;
+  }
+
   /**
    * Returns the shell of this process. The launcher passes what Java cannot detect, such as
    * terminals, in system properties.
@@ -41,7 +49,7 @@ public record Shell(
     return new Shell(
         new FileInputStream(FileDescriptor.in),
         new Output(new FileOutputStream(StandardOutput.descriptor())),
-        System.err,
+        TerminalStream.isStandardError() ? TerminalStream.of(System.err) : System.err,
         System.getenv(),
         Boolean.getBoolean("kv.terminal.in"),
         Boolean.getBoolean("kv.terminal.out"),
@@ -57,6 +65,14 @@ public record Shell(
   public void say(String line) {
     out.println(line);
     out.flush();
+  }
+
+  /**
+   * Returns the text of a JSON object for standard output. On a terminal it has JSON's own escapes
+   * for invisible characters, because {@code \xNN} would make it invalid.
+   */
+  public String json(Json object) {
+    return outputIsTerminal ? Printable.json(object.toString()) : object.toString();
   }
 
   /** Prints a line to standard error. */

@@ -83,7 +83,7 @@ public final class ReadCommands {
           object.put("value", value);
         }
         more.accept(object);
-        out.writeBytes(object.toString().getBytes(UTF_8));
+        out.writeBytes(shell.json(object).getBytes(UTF_8));
       } else {
         out.writeBytes(key);
         if (value != null) {
@@ -102,7 +102,7 @@ public final class ReadCommands {
       name = "get",
       header = "Prints the values of keys.",
       description = {
-        "For one key, prints its value unchanged; on a terminal, adds a newline.",
+        "For one key, prints its value unchanged. On a terminal, it adds a newline and shows control characters as \\xNN.",
         "For several keys, reads them atomically and prints one line each: key, tab, value.",
         "The exit code is 1 if a key does not exist. An empty value counts as existing.",
         "With --json, expiresAfterMillis is the remaining TTL."

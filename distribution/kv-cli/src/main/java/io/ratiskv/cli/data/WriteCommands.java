@@ -94,7 +94,7 @@ public final class WriteCommands {
       }
       if (json) {
         Json object = new Json().put("key", key).put("version", version).put("length", length);
-        shell.say(object.toString());
+        shell.say(shell.json(object));
       } else if (verbose || shell.outputIsTerminal()) {
         shell.say(Count.of(length, "byte") + ", version " + version);
       }

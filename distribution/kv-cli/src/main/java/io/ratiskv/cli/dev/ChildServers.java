@@ -74,6 +74,8 @@ final class ChildServers implements Servers {
         // Two processes cannot share a debug port.
         .filter(flag -> !flag.startsWith("-agentlib:"))
         .filter(flag -> !flag.startsWith("-D" + StandardOutput.PROPERTY + "="))
+        // The child writes to a file.
+        .filter(flag -> !flag.startsWith("-Dkv.terminal."))
         .forEach(command::add);
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN_CLASS));
     command.addAll(words.subList(1, words.size()));

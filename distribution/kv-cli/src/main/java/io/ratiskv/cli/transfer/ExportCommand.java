@@ -143,6 +143,6 @@ public final class ExportCommand extends DataCommand {
   private void print(byte[] key, byte[] value, Optional<Duration> ttl) {
     Json line = new Json().put("key", key).put("value", value);
     ttl.ifPresent(left -> line.put("expiresAfterMillis", left.toMillis()));
-    shell.out().writeBytes((line + "\n").getBytes(UTF_8));
+    shell.out().writeBytes((shell.json(line) + "\n").getBytes(UTF_8));
   }
 }
