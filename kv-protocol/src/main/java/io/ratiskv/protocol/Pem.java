@@ -118,7 +118,7 @@ public final class Pem {
           String.format(
               "%s contains a private key that is encrypted or in an unsupported format. Convert"
                   + " it with: openssl pkey -in %s -out NEW-FILE",
-              file, file));
+              file, ShellQuoting.quote(file.toString())));
     }
     for (String algorithm : ALGORITHMS) {
       try {

@@ -14,6 +14,7 @@ import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.PathConverter;
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.cli.console.ShellWords;
 import io.ratiskv.cli.console.Suggestion;
 import io.ratiskv.cli.console.TerminalStream;
 import io.ratiskv.cli.data.DataCommand.Clients;
@@ -307,7 +308,10 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
             .ifPresent(
                 id ->
                     shell.note(
-                        "For the outcome of this one write: " + shell.kv() + " resolve " + id));
+                        "For the outcome of this one write: "
+                            + ShellWords.quote(shell.kv())
+                            + " resolve "
+                            + id));
       }
       return known.exitCode();
     }

@@ -281,6 +281,9 @@ class KvClusterTest {
     Result rejected = kv("resolve", applied.toString(), "--cluster", "other");
     assertThat(rejected.exitCode()).as("a failed call is no verdict").isEqualTo(4);
     assertThat(rejected.err()).contains("still unknown", "kv resolve " + applied);
+    assertThat(
+            Run.onTerminal(environment, "resolve", applied.toString(), "--cluster", "other").err())
+        .contains(": 'my tools (1)/kv' resolve " + applied);
   }
 
   private static RequestId idOf(KvFuture<?> write) {

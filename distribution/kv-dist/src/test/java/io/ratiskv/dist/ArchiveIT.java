@@ -25,17 +25,19 @@ class ArchiveIT {
   }
 
   @Test
-  void theUnpackedArchiveStartsAClusterThatStoresAValueInRocksDb(@TempDir Path directory)
-      throws Exception {
+  void theUnpackedArchiveStartsAClusterWhoseSuggestedCommandStoresAValueInRocksDb(
+      @TempDir Path directory) throws Exception {
     String script =
         """
         tar -xzf "$1" --strip-components 1
         # A file instead of the cache directory saves the CPU time of a class data archive.
         touch cache
-        KV_JAVA_OPTS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' bin/kv dev --port $2 --data data \\
-          --engine rocksdb --max-data 20GiB >&2 &
+        ln -s bin 'my tools (1)'
+        KV_JAVA_OPTS='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' 'my tools (1)/kv' dev --port $2 \\
+          --data data --engine rocksdb --max-data 20GiB > dev.out &
         export KV_ENDPOINTS=127.0.0.1:$2 KV_TIMEOUT=3m
-        bin/kv put greeting hello
+        until grep -qs ' put greeting' dev.out; do kill -0 $!; sleep 0.1; done
+        eval "$(grep ' put greeting' dev.out)"
         bin/kv append greeting ', world'
         find data -name CURRENT | grep /db/ >&2
         bin/kv get greeting

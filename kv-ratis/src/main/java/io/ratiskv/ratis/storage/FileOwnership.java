@@ -2,6 +2,7 @@ package io.ratiskv.ratis.storage;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.protocol.ShellQuoting;
 import io.ratiskv.statemachine.DaemonThreads;
 import java.io.File;
 import java.io.IOException;
@@ -75,6 +76,7 @@ final class FileOwnership implements AutoCloseable {
   /** Logs the remedy if a file is unreadable, as after root was killed just before a transfer. */
   static void warnIfUnreadable(Path directory) {
     File[] files = directory.toFile().listFiles((in, name) -> !name.equals(OF_FILE_SYSTEM));
+    String quoted = ShellQuoting.quote(directory.toString());
     unreadable(files)
         .findFirst()
         .ifPresent(
@@ -82,8 +84,8 @@ final class FileOwnership implements AutoCloseable {
                 LOG.warn(
                     "cannot read {}. If another user created it, run as root: chown -R --reference={} {}",
                     file,
-                    directory,
-                    directory));
+                    quoted,
+                    quoted));
   }
 
   private static Stream<File> unreadable(File @Nullable [] files) {
@@ -183,7 +185,7 @@ final class FileOwnership implements AutoCloseable {
           file,
           wanted.owner(),
           reason,
-          toRepair);
+          ShellQuoting.quote(toRepair.toString()));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.ratiskv.service.security;
 
 import io.ratiskv.protocol.Pem;
+import io.ratiskv.protocol.ShellQuoting;
 import io.ratiskv.ratis.PortTls;
 import io.ratiskv.service.security.CertificateCheck.Problem;
 import java.io.IOException;
@@ -260,7 +261,11 @@ public final class Credentials implements PortTls {
     if (Files.isRegularFile(key)
         && key.getFileSystem().supportedFileAttributeViews().contains("posix")
         && Files.getPosixFilePermissions(key).contains(PosixFilePermission.OTHERS_READ)) {
-      throw new IOException("the private key " + key + " is world-readable; run: chmod 600 " + key);
+      throw new IOException(
+          "the private key "
+              + key
+              + " is world-readable; run: chmod 600 "
+              + ShellQuoting.quote(key.toString()));
     }
     return Pem.identity(files.certificate(), key);
   }

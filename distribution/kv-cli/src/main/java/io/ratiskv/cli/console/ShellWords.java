@@ -1,13 +1,11 @@
 package io.ratiskv.cli.console;
 
+import io.ratiskv.protocol.ShellQuoting;
 import java.util.List;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Formats command lines that can be pasted into a POSIX shell. */
 public final class ShellWords {
-  private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_./:=,@%+-]+");
-
   private ShellWords() {}
 
   public static String join(List<String> words) {
@@ -16,6 +14,6 @@ public final class ShellWords {
 
   /** Quotes a word if necessary, so that a shell or {@link WordReader} reads it back unchanged. */
   public static String quote(String word) {
-    return PLAIN.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'";
+    return ShellQuoting.quote(word);
   }
 }

@@ -4,6 +4,7 @@ import io.ratiskv.cli.connection.Endpoints;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.cli.console.ShellWords;
 import io.ratiskv.cli.server.Foreground;
 import io.ratiskv.cli.server.LocalServers;
 import io.ratiskv.cli.server.ServerLog;
@@ -118,11 +119,12 @@ public final class DevCommand implements Callable<Integer> {
     shell.say("\nNow, in another terminal:\n");
     String endpoints = String.join(",", cluster.endpoints());
     if (!endpoints.equals(Endpoints.DEFAULT)) {
-      shell.say("  export " + Endpoints.VARIABLE + "=" + endpoints);
+      shell.say("  export " + Endpoints.VARIABLE + "=" + ShellWords.quote(endpoints));
     }
-    shell.say("  " + shell.kv() + " put greeting hello");
-    shell.say("  " + shell.kv() + " get greeting");
-    shell.say("  " + shell.kv() + " status");
+    String kv = ShellWords.quote(shell.kv());
+    shell.say("  " + kv + " put greeting hello");
+    shell.say("  " + kv + " get greeting");
+    shell.say("  " + kv + " status");
     if (processes) {
       shell.say("  kill -9 PID                  (kill the leader: no data is lost)");
     }

@@ -181,10 +181,10 @@ class PemTest {
             + "MIIB\n-----END RSA PRIVATE KEY-----"
       })
   void theErrorForAnEncryptedKeyHasTheCommandThatConvertsIt(String content) throws IOException {
-    Path encrypted = file("secret.key", content);
+    Path encrypted = file("my secret.key", content);
     assertThatThrownBy(() -> Pem.identity(certificate, encrypted))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("openssl pkey -in " + encrypted);
+        .hasMessageContaining("openssl pkey -in '" + encrypted + "' -out");
   }
 
   @ParameterizedTest
