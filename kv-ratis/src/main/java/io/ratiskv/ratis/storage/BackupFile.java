@@ -46,7 +46,7 @@ public final class BackupFile {
     partial.toFile().deleteOnExit();
     try {
       try (LongSteps.Step step = steps.begin("receiving the backup", 0)) {
-        DurableFiles.writeInSteps(partial, out -> content.writeTo(step.counting(out)));
+        writePartial(partial, out -> content.writeTo(step.counting(out)));
       }
       SnapshotSummary summary = steps.verify(partial);
       publish(partial, target);
@@ -54,6 +54,18 @@ public final class BackupFile {
       return summary;
     } finally {
       Files.deleteIfExists(partial);
+    }
+  }
+
+  /**
+   * Syncs in steps only on a local disk, where they protect a server's log. A mounted bucket may
+   * store the whole file again for each sync, or reject the descriptor that a step opens.
+   */
+  private static void writePartial(Path partial, DurableFiles.Content content) throws IOException {
+    if (LocalDisks.contain(partial.resolveSibling("."))) {
+      DurableFiles.writeInSteps(partial, content);
+    } else {
+      DurableFiles.write(partial, content);
     }
   }
 

@@ -2,8 +2,10 @@ package io.ratiskv.ratis.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.statemachine.Writeback;
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
@@ -13,12 +15,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A backup file is either complete or absent. */
@@ -43,6 +48,43 @@ class BackupFileTest {
     assertThat(file).hasBinaryContent(snapshot);
     assertThat(SnapshotReader.check(file).keys()).isEqualTo(1);
     assertThat(directory.toFile().list()).containsExactly("backup");
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void aBackupToALocalDiskIsSyncedInSteps() throws IOException {
+    assumeThat(Files.getFileStore(directory).type()).isIn("ext4", "xfs", "overlay");
+
+    assertThatThrownBy(() -> writeAStepToADeletedFile(directory))
+        .hasMessageContaining("cannot sync");
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void aBackupToAnotherFileSystemIsNotOpenedAgainWhileItIsWritten() throws IOException {
+    Path memory = Path.of("/dev/shm");
+    assumeThat(Files.isWritable(memory) && Files.getFileStore(memory).type().equals("tmpfs"))
+        .isTrue();
+    Path mounted = Files.createTempDirectory(memory, "backups");
+    try {
+      Path link = Files.createSymbolicLink(directory.resolve("link"), mounted);
+
+      // Only the verification misses the file.
+      assertThatThrownBy(() -> writeAStepToADeletedFile(link))
+          .isInstanceOf(NoSuchFileException.class);
+    } finally {
+      Files.delete(mounted);
+    }
+  }
+
+  /** A step opens the file by its name, and therefore fails. */
+  private static void writeAStepToADeletedFile(Path empty) throws IOException {
+    BackupFile.write(
+        empty.resolve("backup"),
+        out -> {
+          Files.delete(empty.resolve(empty.toFile().list()[0]));
+          out.write(new byte[(int) Writeback.STEP_BYTES]);
+        });
   }
 
   @Test
