@@ -127,6 +127,11 @@ public final class RaftMembership {
     return division.getRaftLog().getLastCommittedIndex();
   }
 
+  /** Returns whether a follower has long been silent; see {@link Quorum#isSilent}. */
+  public boolean isSilent(String id, Duration time) {
+    return Quorum.isSilent(division, id, time);
+  }
+
   /** Returns the ids of the servers that this leader can count on; see {@link Quorum}. */
   public Set<String> withData(long index, Duration within) {
     return Quorum.withData(division, index, within);

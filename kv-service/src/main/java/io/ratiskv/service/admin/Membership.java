@@ -138,7 +138,7 @@ public record Membership(
                 .thenApply(done -> list(changed, configured));
           }
           return supported
-              .thenCompose(ok -> awaitSilence(replaced))
+              .thenCompose(ok -> awaitSilence(replaced, System.nanoTime()))
               .thenCompose(gone -> retire(replaced, members, changed, configured));
         });
   }
@@ -264,15 +264,22 @@ public record Membership(
         .findAny();
   }
 
-  /** Completes after {@link #TIMEOUT}, and fails if the member has responded during that time. */
-  private CompletableFuture<Void> awaitSilence(String id) {
-    return TaskMonitor.runAsync(
-        () -> {
-          if (raft.responsivePeers(TIMEOUT).contains(id)) {
-            throw refused(id + " is still running and cannot be replaced. Stop it first");
-          }
-        },
-        CompletableFuture.delayedExecutor(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
+  /**
+   * Completes once the member has been silent for {@link #TIMEOUT}. Fails if that is not so at that
+   * time after {@code start}.
+   */
+  private CompletableFuture<Void> awaitSilence(String id, long start) {
+    // During a long catch-up, the wait paces the joining server's retries, which add log entries.
+    if (raft.membership().isSilent(id, TIMEOUT) && !raft.isMembershipChanging()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    if (System.nanoTime() - start < TIMEOUT.toNanos()) {
+      return later().thenCompose(later -> awaitSilence(id, start));
+    }
+    if (raft.responsivePeers(TIMEOUT).contains(id)) {
+      throw refused(id + " is still running and cannot be replaced. Stop it first");
+    }
+    return CompletableFuture.completedFuture(null);
   }
 
   /**

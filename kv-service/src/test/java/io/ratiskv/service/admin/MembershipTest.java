@@ -1,6 +1,7 @@
 package io.ratiskv.service.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.ClusterMember;
@@ -22,6 +23,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.ratis.proto.RaftProtos.LeaderInfoProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -48,7 +50,8 @@ class MembershipTest {
   private List<RaftPeer> previous = List.of();
   private String follower = "n2";
   private String third = "n3";
-  private long silentMillis = -1;
+  private int electionMillis = 1000;
+  private volatile long silentMillis = -1;
 
   @BeforeEach
   void start() {
@@ -150,8 +153,60 @@ class MembershipTest {
     assertThat(raft.nothingSubmitted()).isTrue();
   }
 
-  /** Otherwise such a server would soon exhaust the cluster's limit of retired ids. */
+  @Test
+  void aMemberThatHasLongBeenSilentIsReplacedWithoutAWait() throws Exception {
+    silentMillis = 4_500;
+    CompletableFuture<MemberList> replacement = membership().add(member(4), "n3");
+    raft.apply(raft.next());
+    // A leader that still waited would notice this response, and reject the change.
+    respondAfterMillis(2_500);
+    raft.apply(raft.next());
+
+    // The stubbed Ratis fails the configuration change.
+    assertThat(code(replacement)).isEqualTo(Status.Code.UNAVAILABLE);
+    assertThat(raft.state().parameters().retiredServers()).containsExactly("n3");
+  }
+
+  /** Ratis starts a leadership with each follower's last response 1.5 election timeouts ago. */
   @Slow
+  @Test
+  void aMemberThatHasNotYetRespondedToANewLeaderIsNotReplaced() throws Exception {
+    electionMillis = 10_000;
+    silentMillis = 15_000;
+    CompletableFuture<MemberList> replacement = membership().add(member(4), "n3");
+    raft.apply(raft.next());
+    respondAfterMillis(500);
+
+    assertThat(code(replacement)).isEqualTo(Status.Code.FAILED_PRECONDITION);
+    assertThat(raft.nothingSubmitted()).isTrue();
+  }
+
+  @Test
+  void aServerThatDoesNotLeadFindsNoMemberSilent() {
+    RatisRaft deposed =
+        new StubbedRaft("n1").answer("getRoleInfoProto", RoleInfoProto.getDefaultInstance()).raft();
+
+    assertThat(deposed.membership().isSilent("n3", Duration.ZERO)).isFalse();
+  }
+
+  /** The joining server would otherwise retry, and add log entries, five times per second. */
+  @Test
+  void aReplacementThatIsRepeatedDuringItsCatchUpIsNotRejectedAtOnce() throws Exception {
+    silentMillis = 60_000;
+    follower = "n4";
+    CompletableFuture<MemberList> repeated = membership().add(member(4), "n3");
+    raft.apply(raft.next());
+
+    assertThatThrownBy(() -> repeated.get(200, TimeUnit.MILLISECONDS))
+        .isInstanceOf(TimeoutException.class);
+  }
+
+  private void respondAfterMillis(long millis) {
+    CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS)
+        .execute(() -> silentMillis = 0);
+  }
+
+  /** Otherwise such a server would soon exhaust the cluster's limit of retired ids. */
   @Test
   void onlyTheFirstIdIsRetiredWhenAServerLosesItsDataRepeatedly() throws Exception {
     silentMillis = 60_000;
@@ -266,7 +321,7 @@ class MembershipTest {
         .build();
   }
 
-  private Membership membership() {
+  private RoleInfoProto role() {
     LeaderInfoProto.Builder leader = LeaderInfoProto.newBuilder();
     for (String id : List.of("n2", third, follower)) {
       leader
@@ -274,6 +329,10 @@ class MembershipTest {
           .setId(RaftPeer.newBuilder().setId(id).build().getRaftPeerProto())
           .setLastRpcElapsedTimeMs(id.equals(third) ? silentMillis : -1);
     }
+    return RoleInfoProto.newBuilder().setLeaderInfo(leader).build();
+  }
+
+  private Membership membership() {
     List<RaftPeer> members =
         List.of(peer(1), peer(2), RaftPeer.newBuilder(peer(3)).setId(third).build());
     RatisRaft ratis =
@@ -287,7 +346,8 @@ class MembershipTest {
             .answer("getPreviousPeers", previous)
             .answer("getLogEntryIndex", 5L)
             .answer("getLastCommittedIndex", committed)
-            .answer("getRoleInfoProto", RoleInfoProto.newBuilder().setLeaderInfo(leader).build())
+            .answer("minRpcTimeoutMs", electionMillis)
+            .answer("getRoleInfoProto", none -> role())
             .answer(
                 "setConfigurationAsync",
                 request -> {

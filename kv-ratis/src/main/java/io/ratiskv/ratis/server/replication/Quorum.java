@@ -13,8 +13,8 @@ import org.apache.ratis.server.RaftServer;
 
 /**
  * Decides which servers a leader can count on: those that respond and have the data. A server that
- * receives a snapshot responds, but helps to commit nothing. All methods are thread-safe, and
- * return new sets of ids that include the leader.
+ * receives a snapshot responds, but helps to commit nothing. All methods are thread-safe. Each set
+ * of ids is new, and includes the leader.
  */
 public final class Quorum {
   private Quorum() {}
@@ -74,6 +74,18 @@ public final class Quorum {
       }
     }
     return servers;
+  }
+
+  /**
+   * Returns whether a leader has observed a follower's silence for at least this long. Time before
+   * its election does not count. False for any other id, and on a server that does not lead.
+   */
+  public static boolean isSilent(RaftServer.Division leader, String id, Duration time) {
+    // A new leader pretends that each follower last responded this long ago.
+    Duration backdated = Timeouts.of(leader).maxElection();
+    long millis = time.plus(backdated).toMillis();
+    return followers(leader).stream()
+        .anyMatch(each -> id(each).equals(id) && each.getLastRpcElapsedTimeMs() >= millis);
   }
 
   /** Returns the servers that a leader replicates to, including any that is being added. */
