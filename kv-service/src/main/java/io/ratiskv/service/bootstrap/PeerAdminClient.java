@@ -185,7 +185,7 @@ public final class PeerAdminClient {
       }
       waiting.say(
           config.id() + " is waiting to join a cluster, but finds no leader at", failures, "");
-      pause();
+      pause(PAUSE);
     }
   }
 
@@ -203,9 +203,9 @@ public final class PeerAdminClient {
         .join();
   }
 
-  static void pause() throws InterruptedIOException {
+  static void pause(Duration time) throws InterruptedIOException {
     try {
-      Thread.sleep(PAUSE.toMillis());
+      Thread.sleep(time.toMillis());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted while looking for the leader");

@@ -60,8 +60,13 @@ public final class Rejoin {
   /** Rejections are retried, because a newly elected leader may reject a valid request. */
   private static final int MAX_REJECTIONS = 3;
 
+  /** The time between two checks whether this server has applied the change that adds it. */
+  private static final Duration PAUSE = Duration.ofMillis(25);
+
+  private static final int PAUSES_BEFORE_RETRY = 8;
+
   /** Each look at the members adds a log entry, which a member that catches up must apply too. */
-  private static final int PAUSES_WHILE_LISTED = 25;
+  private static final int PAUSES_WHILE_LISTED = 200;
 
   private final ServerConfig config;
   private final boolean automatic;
@@ -312,7 +317,7 @@ public final class Rejoin {
     while (!failed.getAsBoolean()) {
       Leader leader = ownCluster().awaitLeader(config, round, status).orElse(null);
       String obstacle = "it has not received the change that adds it";
-      int pauses = 1;
+      int pauses = PAUSES_BEFORE_RETRY;
       if (leader == null) {
         obstacle = "there is no leader";
       } else if (ids(leader.members()).contains(self.id())) {
@@ -327,7 +332,7 @@ public final class Rejoin {
         }
       }
       for (; pauses > 0 && !applied.get() && !failed.getAsBoolean(); pauses--) {
-        PeerAdminClient.pause();
+        PeerAdminClient.pause(PAUSE);
       }
       if (applied.get()) {
         LOG.info("{} is now a voting member", self.id());
