@@ -176,8 +176,9 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     }
     RaftLog log = RaftLog.repair(log());
     check(log.lastTerm());
-    // Without an older file to fall back to, a failed import rejects the directory too.
-    if (!imports || SnapshotFile.list(snapshots()).size() > 1) {
+    // Without an older state to fall back to, a failed import or load rejects the directory too.
+    boolean hasOtherState = log.entries() > 0 || database().exists();
+    if ((!imports && hasOtherState) || SnapshotFile.list(snapshots()).size() > 1) {
       checkNewestSnapshot(log);
     }
     checkHasMembers();

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.SnapshotFile;
+import io.ratiskv.statemachine.StartingSnapshot;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.IOException;
@@ -14,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -100,6 +103,26 @@ class SupersededLogTest {
 
     assertThatThrownBy(this::prepare).isInstanceOf(DataDirectoryException.class);
     assertThat(segments()).isEqualTo("5+");
+  }
+
+  @Test
+  void aFirstStartLeavesTheCheckOfItsOnlySnapshotToTheLoad() throws IOException {
+    Files.write(snapshot(), new byte[100]);
+
+    prepare();
+
+    assertThatThrownBy(() -> StartingSnapshot.load(raft.snapshots(), OptionalLong.empty()))
+        .isInstanceOf(DamagedSnapshotsException.class);
+  }
+
+  /** The memory engine would convert the database, and fall back to its older state. */
+  @Test
+  void aCorruptSnapshotBesideADatabaseIsRejectedBeforeTheLoad() throws IOException {
+    Files.write(snapshot(), new byte[100]);
+    Files.createDirectory(raft.database().path());
+    Files.writeString(directory.resolve("db.corrupt"), "so that no engine has to open it");
+
+    assertThatThrownBy(this::prepare).hasMessageContaining("an intact snapshot");
   }
 
   @Test
