@@ -48,6 +48,9 @@ public final class BenchCommand implements Callable<Integer> {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
+  /** How long the JIT compilers of new servers can stay busy on a small machine. */
+  private static final Duration COMPILATION = Duration.ofMinutes(2);
+
   /** The upper limit for {@code --server-count}. */
   private static final int MAX_SERVERS = 9;
 
@@ -181,6 +184,11 @@ public final class BenchCommand implements Callable<Integer> {
     shell.say("retried batches deduplicated by the servers: " + labels.get("repeatedBatches"));
     if (labels.containsKey("serverMebibytes")) {
       shell.say("total server memory: " + labels.get("serverMebibytes") + " MiB");
+    }
+    if (start && load.warm.compareTo(COMPILATION) < 0) {
+      shell.say(
+          "new servers are much slower while they compile their code: for the warm rate, use"
+              + " --warm %ds".formatted(COMPILATION.toSeconds()));
     }
     if (json != null && StandardOutput.isNamedBy(json)) {
       shell.say(result.json(labels));

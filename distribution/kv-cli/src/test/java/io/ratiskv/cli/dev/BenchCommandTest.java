@@ -46,7 +46,7 @@ class BenchCommandTest {
   }
 
   @Test
-  void startedServersUseTheChosenEngine(@TempDir Path data) throws Exception {
+  void startedServersUseTheChosenEngineAndAreReportedAsCold(@TempDir Path data) throws Exception {
     String bench = "bench --start --server-count 1 --engine rocksdb --time 1s --warm 1s --data";
     String[] words =
         Stream.concat(Stream.of(bench.split(" ")), Stream.of(data.toString()))
@@ -55,6 +55,7 @@ class BenchCommandTest {
 
     await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> hasDatabase(data));
     assertThat(run.get().exitCode()).as(run.get().err()).isZero();
+    assertThat(run.get().out()).contains("for the warm rate, use --warm 120s");
   }
 
   private static boolean hasDatabase(Path data) throws IOException {
