@@ -51,7 +51,7 @@ class Cluster:
         self.dir = work / name
         shutil.rmtree(self.dir, ignore_errors=True)
         self.dir.mkdir(parents=True)
-        self.cgroups = [Cgroup(f"{name}-{i}", cap_bytes) for i in SERVERS]
+        self.cgroups = [Cgroup(f"{name}-{i}", cap_bytes) for i in SERVERS if cap_bytes]
         self.servers = {}
         self.driver = None
         self.wrapper = []
@@ -72,7 +72,8 @@ class Cluster:
         for i in servers or SERVERS:
             with open(self.log(i), "a") as log:
                 self.servers[i] = subprocess.Popen(
-                    [*self.wrapper, *self.command(i)], stdout=log, stderr=log, env=self.environment(), preexec_fn=self.cgroups[i].enter)
+                    [*self.wrapper, *self.command(i)], stdout=log, stderr=log, env=self.environment(),
+                    preexec_fn=self.cgroups[i].enter if self.cgroups else None)
 
     def delay_fsyncs(self, millis):
         """Adds a delay to each fsync of the servers that start from now on."""
@@ -223,13 +224,14 @@ class Etcd(Cluster):
     def __init__(self, work, port, cap_bytes, jars):
         super().__init__("etcd", work, port, cap_bytes)
         self.class_path = f"{jars}/*"
+        self.settings = []
 
     def command(self, i):
         client, peer = ("http://" + self.address(i, offset) for offset in (0, 1))
         return ["etcd", "--name", f"n{i}", "--data-dir", self.data(i), "--quota-backend-bytes", str(32 << 30),
                 "--listen-client-urls", client, "--advertise-client-urls", client,
                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
-                "--initial-cluster", ",".join(f"n{n}=http://{self.address(n, 1)}" for n in SERVERS)]
+                "--initial-cluster", ",".join(f"n{n}=http://{self.address(n, 1)}" for n in SERVERS), *self.settings]
 
     def is_ready(self, i):
         return self.fetch(self.address(i, 0), "/health") is not None

@@ -14,6 +14,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 from background import VALUE_BYTES, Events  # noqa: E402
 from clusters import HERE, SERVERS, Etcd, Ours  # noqa: E402
+from rejoins import PHASES, Rejoins  # noqa: E402
 
 GB = 10**9
 KEY_BYTES = 16
@@ -252,7 +253,7 @@ def background():
     for gigabytes in args.gigabytes:
         keys = int(gigabytes * GB / (KEY_BYTES + VALUE_BYTES))
         with ExitStack() as stack:
-            runs = [Events(stack.enter_context(cluster), keys, args.rate) for cluster in uncapped_clusters(gigabytes)]
+            runs = [Events(stack.enter_context(cluster), keys, args.rate) for cluster in uncapped_clusters(gigabytes, args.stores)]
             for run in runs:
                 if args.fsync_delay:
                     run.cluster.delay_fsyncs(args.fsync_delay)
@@ -276,9 +277,28 @@ def background():
                 say(kv.name, f"{kv.metric(0, 'ratiskv_term') - term:.0f} elections", f"{kv.ask('release')['errors']} lost leases")
 
 
-def uncapped_clusters(gigabytes):
-    ports, no_cap = iter(range(25000, 26000, 100)), 2**50
-    for store in args.stores:
+def rejoins():
+    for gigabytes in args.gigabytes:
+        keys = int(gigabytes * GB / (KEY_BYTES + VALUE_BYTES))
+        say(f"{gigabytes} GB", "puts/s", *(f"{phase} after s" for phase in PHASES), "p99 ms", "errors", "elections")
+        # Only a store and its baseline run together, because all stores would need too much memory.
+        for store in args.stores:
+            with ExitStack() as stack:
+                runs = [Rejoins(stack.enter_context(cluster), keys, 60 * args.rejoin_minutes)
+                        for cluster in uncapped_clusters(gigabytes, [store])]
+                for run in runs:
+                    run.start(args.rate, args.warm)
+                for rate in 0, args.rate:
+                    for run in runs * args.rounds:
+                        os.sync()
+                        run.run(rate)
+                for row in (row for run in runs for row in run.rows()):
+                    say(*row)
+
+
+def uncapped_clusters(gigabytes, stores):
+    ports, no_cap = iter(range(25000, 26000, 100)), None
+    for store in stores:
         if store == "etcd":
             yield Etcd(args.work, next(ports), no_cap, args.jetcd)
             continue
@@ -289,19 +309,19 @@ def uncapped_clusters(gigabytes):
 
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
-parser.add_argument("scenario", choices=["sizes", "hot", "queue", "heal", "large", "soak", "background"])
+parser.add_argument("scenario", choices=["sizes", "hot", "queue", "heal", "large", "soak", "background", "rejoins"])
 parser.add_argument("archive", type=Path, help="an unpacked archive of Ratis KV")
 parser.add_argument("--work", type=Path, default=HERE / "target", help="directory for data and logs, on a real disk")
 parser.add_argument("--scale", type=float, default=1, help="factor for the data, the heap, the cache and the memory cap")
 parser.add_argument("--warm", type=float, default=90, help="seconds of warm-up")
 parser.add_argument("--rounds", type=int, default=3, help="measurements of each load, in turns")
 parser.add_argument("--seconds", type=float, default=10, help="length of a measurement")
-parser.add_argument("--gigabytes", type=float, nargs="+", default=[0.25, 2, 6], help="sizes, background: the data sizes")
-parser.add_argument("--jetcd", type=Path, default=HERE.parent / "stores/peers/etcd/target/lib", help="sizes, background: jetcd's jars")
-parser.add_argument("--baseline", type=Path, help="hot, heal, background: another archive to compare with")
-parser.add_argument("--rejoin-minutes", type=float, default=60, help="sizes, heal, large: when to give up a rejoin")
-parser.add_argument("--stores", nargs="+", choices=STORES, default=STORES, help="background: the engines, and etcd")
-parser.add_argument("--rate", type=int, default=1000, help="background, and the rejoins of sizes: calls per second")
+parser.add_argument("--gigabytes", type=float, nargs="+", default=[0.25, 2, 6], help="sizes, background, rejoins: the data sizes")
+parser.add_argument("--jetcd", type=Path, default=HERE.parent / "stores/peers/etcd/target/lib", help="sizes, background, rejoins: jetcd's jars")
+parser.add_argument("--baseline", type=Path, help="hot, heal, background, rejoins: another archive to compare with")
+parser.add_argument("--rejoin-minutes", type=float, default=60, help="sizes, heal, large, rejoins: when to give up a rejoin")
+parser.add_argument("--stores", nargs="+", choices=STORES, default=STORES, help="background, rejoins: the engines, and etcd")
+parser.add_argument("--rate", type=int, default=1000, help="background, rejoins, and the rejoins of sizes: calls per second")
 parser.add_argument("--recovery", action="store_true", help="sizes: also measure rejoins and restarts")
 parser.add_argument("--fsync-delay", type=float, default=0, help="background: milliseconds added to each fsync")
 parser.add_argument("--jobs", type=int, default=1_000_000, help="queue: the number of jobs")
