@@ -10,7 +10,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests which Maven the launcher builds a checkout with. Scripts that fail stand in for both. */
+/**
+ * Tests which jars the launcher accepts, and which Maven it builds a checkout with. Scripts that
+ * fail stand in for both Mavens.
+ */
 @Slow
 @EnabledOnOs(OS.LINUX)
 class LauncherBuildIT {
@@ -34,6 +37,24 @@ class LauncherBuildIT {
 
     assertThat(Bash.run(directory, script, launcher, isInstalled, System.getProperty("java.home")))
         .contains("built by " + expected + ".")
+        .endsWith("exit code 8\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"cli", "ratis"})
+  void theLauncherRefusesTheJarsOfTwoReleases(String module, @TempDir Path directory)
+      throws Exception {
+    String script =
+        """
+        mkdir bin lib
+        cp "$1" bin
+        touch cache lib/kv-{cli,client,ratis}-0.12.0.jar "lib/kv-$2-0.11.0.jar"
+        JAVA_HOME=$3 bin/kv --version 2>&1 || echo "exit code $?"
+        """;
+    Path launcher = Packages.TREE.resolve("bin/kv");
+
+    assertThat(Bash.run(directory, script, launcher, module, System.getProperty("java.home")))
+        .contains("several releases", "kv-" + module + "-0.11.0.jar", "unpack the archive again")
         .endsWith("exit code 8\n");
   }
 }
