@@ -202,7 +202,9 @@ public final class Settings implements IDefaultValueProvider {
   @Override
   public @Nullable String defaultValue(ArgSpec argument) {
     // Skip command-line values: picocli sets a given flag to the opposite of its default.
-    return find(argument).filter(it -> !it.isTyped()).map(this::used).orElse(null);
+    Optional<String> value = find(argument).filter(it -> !it.isTyped()).map(this::used);
+    boolean isData = argument instanceof OptionSpec option && name(option).equals("data");
+    return (isData ? value.map(DataPath::asDefault) : value).orElse(null);
   }
 
   private static boolean isSetting(OptionSpec option) {

@@ -9,11 +9,14 @@ import io.ratiskv.service.config.PlainText;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.statemachine.SnapshotPolicy;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
@@ -46,6 +49,32 @@ class ServerOptionsTest {
     assertThat(snapshots(Map.of())).isEqualTo(SnapshotPolicy.DEFAULT);
     assertThat(snapshots(Map.of("KV_SNAPSHOT_ENTRIES", "1000000")).logEntries())
         .isEqualTo(1_000_000);
+  }
+
+  @Test
+  void aDataPathFromTheEnvironmentKeepsANameThatIsNoVariableOrThatADirectoryHas(
+      @TempDir Path parent) throws IOException {
+    assertThat(data(parent, "a${no.such}/kv")).isEqualTo("a${no.such}/kv");
+
+    Files.createDirectory(parent.resolve("${java.version}"));
+    assertThat(data(parent, "${java.version}/kv")).isEqualTo("${java.version}/kv");
+  }
+
+  @Test
+  void aDataPathFromTheEnvironmentStaysWhereEarlierReleasesHavePutTheData(@TempDir Path parent)
+      throws IOException {
+    assertThat(data(parent, "${java.version}")).isEqualTo(System.getProperty("java.version"));
+
+    Files.createDirectory(parent.resolve("anull"));
+    assertThat(data(parent, "a${no.such}")).isEqualTo("anull");
+  }
+
+  private static String data(Path parent, String path) {
+    ServerOptions options = new ServerOptions();
+    new CommandLine(options)
+        .setDefaultValueProvider(new Settings(Map.of("KV_DATA", parent + "/" + path)))
+        .parseArgs("--id=n1", "--servers=n1=127.0.0.1:7001");
+    return parent.relativize(options.config(false).data()).toString();
   }
 
   private static SnapshotPolicy snapshots(Map<String, String> environment) {
