@@ -3,7 +3,9 @@ package io.ratiskv.statemachine;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.SyncFailedException;
 import java.nio.channels.Channels;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -124,13 +126,35 @@ public final class DurableFiles {
     };
   }
 
-  /** Fsyncs {@code directory}, which makes its entries durable. */
+  /**
+   * Fsyncs {@code directory}, which makes its entries durable.
+   *
+   * @throws SyncFailedException if the directory can be opened, but the fsync fails
+   */
   public static void forceDirectory(Path directory) throws IOException {
     // Non-POSIX systems cannot open a directory as a file, and need no fsync for it.
     if (isPosix(directory)) {
       try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-        channel.force(true);
+        forceDirectory(directory, channel);
       }
+    }
+  }
+
+  private static void forceDirectory(Path directory, FileChannel channel) throws IOException {
+    try {
+      channel.force(true);
+    } catch (ClosedChannelException e) {
+      // An interrupt, which says nothing about the disk.
+      throw e;
+    } catch (IOException e) {
+      IOException failure =
+          new SyncFailedException(
+              ("cannot fsync the directory %s: %s. Unless the disk is full or failing, its file"
+                      + " system cannot make new files durable, like some shared folders; choose a"
+                      + " directory on a local disk or a volume")
+                  .formatted(directory, e.getMessage()));
+      failure.initCause(e);
+      throw failure;
     }
   }
 

@@ -11,8 +11,8 @@ import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.core.MemoryShare;
 import java.io.File;
 import java.io.IOException;
+import java.io.SyncFailedException;
 import java.io.UncheckedIOException;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -90,7 +90,7 @@ public final class DataDirectory implements AutoCloseable {
       // Check before locking, which would leave a lock file in an unrelated directory.
       rejectUnrelatedFiles(directory);
       FileOwnership.warnIfUnreadable(directory);
-      restrictToOwner(directory);
+      DirectoryAccess.restrict(directory).ifPresent(LOG::warn);
       DirectoryLock lock = DirectoryLock.take(directory);
       try {
         return new DataDirectory(directory, lock, openLocked(directory, server));
@@ -144,27 +144,6 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /**
-   * Restricts the directory to its owner. This protects Ratis's files, which have the process's
-   * default permissions. Kubernetes grants group access again on each mount ({@code fsGroup}).
-   */
-  private static void restrictToOwner(Path directory) throws IOException {
-    if (!DurableFiles.isAccessibleToOthers(directory)) {
-      return;
-    }
-    String open = DurableFiles.permissions(directory);
-    try {
-      DurableFiles.restrictToOwner(directory);
-    } catch (FileSystemException e) {
-      throw new DataDirectoryException(
-          directory,
-          "a directory that only its owner can access",
-          open + ", and it belongs to another user",
-          "use a subdirectory, which the server creates: " + directory.resolve("kv"));
-    }
-    LOG.warn("{} was accessible to other users ({}); restricted it to its owner", directory, open);
-  }
-
   private static Incarnation openLocked(Path directory, ServerIdentity server) throws IOException {
     Incarnation found = Incarnation.read(directory);
     if (found == null) {
@@ -199,10 +178,10 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Adds troubleshooting advice to a file system failure. */
+  /** Adds troubleshooting advice to a file system failure that has none. */
   private static IOException explained(Path directory, Exception failure) {
-    return failure instanceof DataDirectoryException known
-        ? known
+    return failure instanceof DataDirectoryException || failure instanceof SyncFailedException
+        ? (IOException) failure
         : new IOException(
             directory
                 + ": expected a directory that this server can read and write, found "
@@ -233,7 +212,7 @@ public final class DataDirectory implements AutoCloseable {
     Path directory = root.toAbsolutePath();
     try {
       DurableFiles.createDirectory(directory);
-      restrictToOwner(directory);
+      DirectoryAccess.restrict(directory).ifPresent(LOG::warn);
       DirectoryLock lock = DirectoryLock.take(directory);
       try (lock) {
         Incarnation owner = readable(directory);
