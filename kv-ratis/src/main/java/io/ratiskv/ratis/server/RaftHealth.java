@@ -51,9 +51,18 @@ public final class RaftHealth {
    * @param delay how long it has been waiting to apply an entry that it knows of
    * @param isStalled whether that delay is too long for a working cluster
    * @param gainPerSecond by how many entries its lag has recently shrunk; negative if it has grown
+   * @param hasLostEntries whether it lacks entries that it had acknowledged, and does not get them
    */
   public record Progress(
-      boolean hasCaughtUp, Duration delay, boolean isStalled, long gainPerSecond) {
+      boolean hasCaughtUp,
+      Duration delay,
+      boolean isStalled,
+      long gainPerSecond,
+      boolean hasLostEntries) {
+    public Progress(boolean hasCaughtUp, Duration delay, boolean isStalled, long gainPerSecond) {
+      this(hasCaughtUp, delay, isStalled, gainPerSecond, false);
+    }
+
     public Progress(boolean hasCaughtUp, Duration delay, boolean isStalled) {
       this(hasCaughtUp, delay, isStalled, 0);
     }
@@ -145,7 +154,9 @@ public final class RaftHealth {
     } else {
       gained = gain.measure(due - division.getInfo().getLastAppliedIndex(), now);
     }
-    progress = new Progress(hasCaughtUp(due), delay, delay.compareTo(timeouts.stall()) > 0, gained);
+    boolean isStalled = delay.compareTo(timeouts.stall()) > 0;
+    progress =
+        new Progress(hasCaughtUp(due), delay, isStalled, gained, ports.lostEntries.isReported());
 
     checkDisk(last, now);
     checkQuorum();

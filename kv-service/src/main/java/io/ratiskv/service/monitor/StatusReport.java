@@ -155,6 +155,12 @@ public record StatusReport(
             false, "knows no leader" + (silent.isEmpty() ? "" : ", and can't reach " + silent));
       }
       String follows = "follows " + leader.getServer();
+      if (progress.hasLostEntries()) {
+        return new Readiness(
+            false,
+            follows
+                + ", but has lost entries that it had acknowledged: stop it and run 'kv rejoin'");
+      }
       String obstacle = obstacle(raft, progress, stalled);
       if (raft.lag() <= MAX_LAG_ENTRIES) {
         return new Readiness(obstacle.isEmpty(), follows + obstacle);

@@ -58,6 +58,17 @@ class ReadinessTest {
   }
 
   @Test
+  void aFollowerThatHasLostEntriesNamesTheRemedy() {
+    RaftStatus follower = new RaftStatus("", Role.FOLLOWER, false, N1, true, 7, 42, 42, 6000, -1);
+
+    assertThat(Readiness.of(follower, new Progress(true, Duration.ZERO, false, 0, true), ""))
+        .isEqualTo(
+            new Readiness(
+                false,
+                "follows n1, but has lost entries that it had acknowledged: stop it and run 'kv rejoin'"));
+  }
+
+  @Test
   void aServerThatCatchesUpReportsItsRemainingEntriesAndItsSpeed() {
     RaftStatus joiner = new RaftStatus("", Role.FOLLOWER, false, N1, true, 7, 42, 42, 6000, -1);
     assertThat(Readiness.of(joiner, new Progress(false, Duration.ZERO, false, 200), "").words())

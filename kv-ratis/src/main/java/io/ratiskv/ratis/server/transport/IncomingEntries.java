@@ -2,6 +2,7 @@ package io.ratiskv.ratis.server.transport;
 
 import io.ratiskv.ratis.server.election.FastFailover;
 import io.ratiskv.ratis.server.replication.Backpressure;
+import io.ratiskv.ratis.server.replication.LostEntries;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -19,6 +20,7 @@ final class IncomingEntries {
   private final Backpressure backpressure;
   private final FastFailover failover;
   private final AtomicLong leaderProgress;
+  private final LostEntries lostEntries;
 
   /** The local division that follows the caller; null until it sends entries or a heartbeat. */
   private volatile RaftServer.@Nullable Division follower;
@@ -28,12 +30,14 @@ final class IncomingEntries {
       RaftServer server,
       Backpressure backpressure,
       FastFailover failover,
-      AtomicLong leaderProgress) {
+      AtomicLong leaderProgress,
+      LostEntries lostEntries) {
     this.call = call;
     this.server = server;
     this.backpressure = backpressure;
     this.failover = failover;
     this.leaderProgress = leaderProgress;
+    this.lostEntries = lostEntries;
   }
 
   /**
@@ -58,6 +62,9 @@ final class IncomingEntries {
     // Use the commit infos, because leaderCommit is capped at the last entry in the message.
     for (CommitInfoProto commit : request.getCommitInfosList()) {
       leaderProgress.accumulateAndGet(commit.getCommitIndex(), Math::max);
+      if (commit.getServer().getId().equals(server.getId().toByteString())) {
+        lostEntries.check(commit.getCommitIndex(), division);
+      }
     }
     return !call.isClosed() && backpressure.await(request, division, this::isOpen, heartbeats);
   }
@@ -69,6 +76,7 @@ final class IncomingEntries {
       return null;
     }
     DivisionWorkarounds.attach(division);
+    call.limitCommitTo(division.getRaftLog()::getLastCommittedIndex);
     return division;
   }
 

@@ -2,7 +2,9 @@ package io.ratiskv.ratis.server.transport;
 
 import io.ratiskv.ratis.PeerGate;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.apache.ratis.grpc.GrpcUtil;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -24,6 +26,7 @@ final class PeerCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
 
   private volatile String from = "";
   private volatile boolean closed;
+  private volatile LongSupplier committed = () -> Long.MAX_VALUE;
 
   /** Whether Ratis is handling a synthetic request. */
   private volatile boolean isInjecting;
@@ -65,6 +68,23 @@ final class PeerCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     close(status.withDescription(description), new Metadata());
   }
 
+  /**
+   * Keeps the commit index in each response at or below the log's own. If a heartbeat commits only
+   * some entries, because the others wait for the disk, Ratis 3.3.0 reports all as committed
+   * ({@code RaftServerImpl.appendEntriesAsync}). After a crash, they would count as lost.
+   */
+  void limitCommitTo(LongSupplier logCommitted) {
+    committed = logCommitted;
+  }
+
+  @SuppressWarnings("unchecked") // The copy has the type of the response.
+  private A withTrueCommit(A response) {
+    long limit = committed.getAsLong();
+    return response instanceof AppendEntriesReplyProto reply && reply.getFollowerCommit() > limit
+        ? (A) reply.toBuilder().setFollowerCommit(limit).build()
+        : response;
+  }
+
   /** Passes Ratis a request that the peer has not sent. */
   void inject(Q request, Consumer<Q> ratis) {
     isInjecting = true;
@@ -101,7 +121,7 @@ final class PeerCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
     if (!gate.allows(from)) {
       fail(Status.UNAVAILABLE, "cut off");
     } else {
-      super.sendMessage(message);
+      super.sendMessage(withTrueCommit(message));
     }
   }
 

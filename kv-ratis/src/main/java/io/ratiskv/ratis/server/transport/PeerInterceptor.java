@@ -6,6 +6,7 @@ import io.ratiskv.ratis.server.election.Candidacy;
 import io.ratiskv.ratis.server.election.FastFailover;
 import io.ratiskv.ratis.server.election.VoteCall;
 import io.ratiskv.ratis.server.replication.Backpressure;
+import io.ratiskv.ratis.server.replication.LostEntries;
 import java.io.IOException;
 import java.util.NoSuchElementException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -38,6 +39,7 @@ final class PeerInterceptor implements ServerInterceptor {
   private final FastFailover failover;
   private final Backpressure backpressure = new Backpressure();
   private final AtomicLong leaderProgress;
+  private final LostEntries lostEntries;
 
   /**
    * Creates the interceptor of one server.
@@ -45,7 +47,12 @@ final class PeerInterceptor implements ServerInterceptor {
    * @param leaderProgress raised to the highest log index that a leader reports as committed
    */
   PeerInterceptor(
-      RaftServer server, PeerGate gate, AddressBook addresses, AtomicLong leaderProgress) {
+      RaftServer server,
+      PeerGate gate,
+      AddressBook addresses,
+      AtomicLong leaderProgress,
+      LostEntries lostEntries) {
+    this.lostEntries = lostEntries;
     this.leaderProgress = leaderProgress;
     this.server = server;
     this.gate = gate;
@@ -86,7 +93,8 @@ final class PeerInterceptor implements ServerInterceptor {
     Requests(PeerCall<Q, ?> call, ServerCall.Listener<Q> ratis) {
       super(ratis);
       this.call = call;
-      this.entries = new IncomingEntries(call, server, backpressure, failover, leaderProgress);
+      this.entries =
+          new IncomingEntries(call, server, backpressure, failover, leaderProgress, lostEntries);
       this.snapshot = new IncomingSnapshot(call, server, leaderProgress);
     }
 

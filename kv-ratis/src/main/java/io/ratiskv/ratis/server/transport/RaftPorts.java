@@ -9,6 +9,7 @@ import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.PortTls;
 import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.ToolRequests;
+import io.ratiskv.ratis.server.replication.LostEntries;
 import io.ratiskv.ratis.server.replication.PeerLinks;
 import io.ratiskv.ratis.server.replication.PeerPing;
 import io.ratiskv.statemachine.FileDescriptors;
@@ -49,6 +50,9 @@ public final class RaftPorts implements GrpcServices.Customizer {
 
   /** The highest log index that a leader has reported as committed; -1 before its first message. */
   public final AtomicLong leaderProgress = new AtomicLong(-1);
+
+  /** Whether this server lacks entries that a leader counts as stored here. */
+  public final LostEntries lostEntries = new LostEntries();
 
   /** How a leader learns that a joining server has loaded its data; null until the service runs. */
   public volatile @Nullable AppliedIndices appliedIndices;
@@ -140,7 +144,7 @@ public final class RaftPorts implements GrpcServices.Customizer {
         FileDescriptors.PROCESS.quota(isPeerPort ? "the peer port" : "the Ratis admin port"));
     return isPeerPort
         ? builder
-            .intercept(new PeerInterceptor(raft, gate, addresses, leaderProgress))
+            .intercept(new PeerInterceptor(raft, gate, addresses, leaderProgress, lostEntries))
             .intercept(new PeerPing(raft))
         : builder.intercept(
             new AdminInterceptor(port, raft, new ToolCalls(raft, () -> tools).bindService()));
