@@ -71,6 +71,14 @@ class RatisInternalsTest {
         server.impl.RaftConfigurationImpl oldConf:PeerConfiguration
         server.raftlog.RaftLogSequentialOps append(long,RaftConfiguration) append(List)
           append(long,TransactionContext) append(LogEntryProto[])
+      LogFiles
+        server.raftlog.segmented.SegmentedRaftLog fileLogWorker:SegmentedRaftLogWorker
+        server.raftlog.segmented.SegmentedRaftLogWorker out:SegmentedRaftLogOutputStream
+          raftLogMetrics:SegmentedRaftLogMetrics
+        server.raftlog.segmented.SegmentedRaftLogWorker$StartLogSegment StartLogSegment
+        server.raftlog.segmented.SegmentedRaftLogWorker$FinalizeLogSegment FinalizeLogSegment
+        server.raftlog.segmented.SegmentedRaftLogOutputStream name:String
+        server.metrics.SegmentedRaftLogMetrics taskClassTimers:Map
       OrderedRequests
         server.impl.RaftServerImpl state:ServerState
         server.impl.ServerState updateConfiguration(List)

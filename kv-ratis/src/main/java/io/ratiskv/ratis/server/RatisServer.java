@@ -11,6 +11,7 @@ import io.ratiskv.ratis.server.log.WritingThread;
 import io.ratiskv.ratis.server.settings.RaftSettings;
 import io.ratiskv.ratis.server.transport.DivisionWorkarounds;
 import io.ratiskv.ratis.server.transport.RaftPorts;
+import io.ratiskv.ratis.storage.CommitRecord;
 import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.ratis.storage.RaftMetaGuard;
@@ -51,6 +52,7 @@ public final class RatisServer implements Closeable {
 
   private final RaftGroupId group;
   private final PeerGate gate;
+  private final StorageWatch files;
   private final RaftMetaGuard guard;
   private final RaftPorts ports;
   private final RaftServer server;
@@ -78,12 +80,12 @@ public final class RatisServer implements Closeable {
       throws IOException {
     this.group = directory.incarnation().raftGroup();
     this.gate = gate;
-    this.guard = new RaftMetaGuard(directory, gate::close, fatal);
+    this.files = new StorageWatch(new CommitRecord(directory), fatal);
+    this.guard = new RaftMetaGuard(directory, gate::close, files);
     guard.reserve();
-    RaftProperties properties = new RaftProperties();
+    RaftProperties properties = RaftSettings.withStorage(directory.raft());
     RaftSettings.apply(properties, config.segmentBytes());
     RaftSettings.electionTimeout(properties, config.electionTimeout());
-    RaftSettings.storage(properties, directory.raft());
     this.ports = new RaftPorts(config.peerPort(), config.adminPort(), gate, addresses);
     Parameters parameters = ports.configure(properties);
     FormerCluster.Watch watch = new FormerCluster.Watch(config.self(), group, formerCluster::set);
@@ -145,6 +147,7 @@ public final class RatisServer implements Closeable {
       started = division;
       DivisionWorkarounds.start(division);
       writing = new WritingThread(division);
+      files.start(division);
     } catch (IOException | RuntimeException e) {
       // Ratis wraps the state machine's exceptions.
       for (Throwable cause = e; cause != null; cause = cause.getCause()) {
@@ -174,6 +177,7 @@ public final class RatisServer implements Closeable {
 
   /** Ends all reads, and makes {@link #close} save nothing that a crash would lose. */
   public void abandonState() {
+    files.abandon();
     RaftServer.Division division = started;
     if (division != null) {
       ((KvStateMachine) division.getStateMachine()).applied().abandon();
@@ -198,10 +202,12 @@ public final class RatisServer implements Closeable {
 
   /**
    * Restores metadata files that Ratis failed to write, and halts the server if nothing writes its
-   * log any more. Call it a few times a second.
+   * log any more or its files are gone. Call it twice a second, from one thread.
    */
   public void checkFiles() {
-    guard.check();
+    if (files.check(guard)) {
+      guard.check();
+    }
     WritingThread thread = writing;
     if (thread != null && thread.hasDied()) {
       writing = null;
@@ -223,6 +229,7 @@ public final class RatisServer implements Closeable {
     }
     InterruptedClose.complete(server, group);
     guard.checkStopped();
+    files.stopped();
   }
 
   /**

@@ -243,7 +243,7 @@ public record Incarnation(
         withChecksum(lines.toString()).getBytes(US_ASCII));
   }
 
-  private static String withChecksum(String lines) {
+  static String withChecksum(String lines) {
     CRC32C checksum = new CRC32C();
     checksum.update(US_ASCII.encode(lines));
     return lines + CHECKSUM + String.format("%08x\n", checksum.getValue());

@@ -164,6 +164,15 @@ public final class OfflineData implements AutoCloseable {
     return new Contents(raft.vote(), members(latest), snapshots, log, lastTerm, lastIndex);
   }
 
+  /**
+   * Checks that the data reaches as far as it did when the server stopped.
+   *
+   * @throws DataDirectoryException if acknowledged writes are missing
+   */
+  public void checkComplete(Contents contents) throws IOException {
+    raft.checkComplete(contents.log());
+  }
+
   /** Verifies all files of the database, and its keys and values as a snapshot. */
   private Snapshot checkDatabase() throws IOException {
     Path path = raft.database().path();

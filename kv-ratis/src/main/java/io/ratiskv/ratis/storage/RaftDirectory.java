@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  *   raft-meta.conf   a LogEntryProto with the members; absent until a joining server has them
  * log-checked        empty; present once the log is known to have no uncommitted entries below a
  *                    snapshot, which releases before 0.5.0 could leave
+ * committed          how far the data reached when the server stopped; see CommitRecord
  * sm/                the snapshots
  * db/                the disk engine's snapshot; see DatabaseDirectory
  * </pre>
@@ -171,11 +172,10 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     InterruptedInstall.recover(snapshots());
     SupersededLog superseded = supersededLog(Files.exists(checkedMarker()));
     if (!superseded.isEmpty()) {
-      check(RaftLog.read(superseded.kept(), null).lastTerm());
+      checkWith(RaftLog.read(superseded.kept(), null));
       superseded.delete();
     }
-    RaftLog log = RaftLog.repair(log());
-    check(log.lastTerm());
+    RaftLog log = RaftLog.repair(log(), this::checkWith);
     // Without an older state to fall back to, a failed import or load rejects the directory too.
     boolean hasOtherState = log.entries() > 0 || database().exists();
     if ((!imports && hasOtherState) || SnapshotFile.list(snapshots()).size() > 1) {
@@ -190,6 +190,20 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
       DurableFiles.write(checkedMarker(), out -> {});
     }
     SoleMember.move(this, self);
+  }
+
+  private void checkWith(RaftLog log) throws IOException {
+    check(log.lastTerm());
+    checkComplete(log);
+  }
+
+  /**
+   * Checks that the data reaches the {@linkplain CommitRecord recorded commit index}. This is not
+   * part of {@link #check}, because a new cluster can still be forked from incomplete data.
+   */
+  void checkComplete(RaftLog log) throws IOException {
+    new CommitRecord(this)
+        .check(log, () -> snapshotEnds().stream().mapToLong(TermIndex::getIndex).max().orElse(-1));
   }
 
   /** Checks that a founding member still has a configuration. Its settings cannot replace one. */

@@ -61,6 +61,11 @@ public record RaftLog(
     void visit(LogEntryProto entry) throws IOException;
   }
 
+  /** Rejects a log that is intact by itself, but does not match other files. */
+  interface Check {
+    void check(RaftLog log) throws IOException;
+  }
+
   /** Returns the number of intact entries. */
   public long entries() {
     return lastIndex < 0 ? 0 : lastIndex - firstIndex + 1;
@@ -73,7 +78,7 @@ public record RaftLog(
    * @throws DataDirectoryException at the first corruption that a crash cannot explain
    */
   static RaftLog read(List<Segment> segments, @Nullable Visitor visitor) throws IOException {
-    return read(segments, visitor, false);
+    return read(segments, visitor, null);
   }
 
   /**
@@ -88,21 +93,31 @@ public record RaftLog(
    * @throws IOException if the file system fails; the server must not start then either
    */
   static RaftLog repair(Path directory) throws IOException {
-    RaftLog found = read(segments(directory), null, true);
+    return repair(directory, log -> {});
+  }
+
+  /** Repairs a log like {@link #repair(Path)}, but only if it passes another check first. */
+  static RaftLog repair(Path directory, Check beforeRepair) throws IOException {
+    RaftLog found = read(segments(directory), null, beforeRepair);
     if (Files.isDirectory(directory)) {
       DurableFiles.forceDirectory(directory);
     }
     return found;
   }
 
-  /** Scans the log, holding one segment at a time in memory. */
-  private static RaftLog read(List<Segment> segments, @Nullable Visitor visitor, boolean repairs)
+  /**
+   * Scans the log, holding one segment at a time in memory.
+   *
+   * @param beforeRepair null if nothing may be changed
+   */
+  private static RaftLog read(
+      List<Segment> segments, @Nullable Visitor visitor, @Nullable Check beforeRepair)
       throws IOException {
     checkContiguous(segments);
     long first = -1;
     long last = -1;
     long term = -1;
-    long torn = 0;
+    SegmentScan lastScan = null;
     for (Segment segment : segments) {
       boolean isLast = segment.equals(segments.get(segments.size() - 1));
       SegmentScan scan = SegmentScan.of(segment, isLast, visitor);
@@ -111,16 +126,29 @@ public record RaftLog(
         last = scan.next() - 1;
         term = scan.lastTerm();
       }
-      torn = scan.tornBytes();
-      // All other segments have passed the check by now.
-      if (repairs && segment.isOpen()) {
-        repair(segment, scan);
-      } else if (repairs && last < segment.last()) {
-        Files.move(
-            segment.file(), segment.file().resolveSibling("log_" + segment.first() + "-" + last));
+      lastScan = isLast ? scan : null;
+    }
+    long torn = lastScan == null ? 0 : lastScan.tornBytes();
+    RaftLog log = new RaftLog(segments.size(), first, last, term, torn);
+    if (beforeRepair != null) {
+      beforeRepair.check(log);
+      if (lastScan != null) {
+        repairLast(segments.get(segments.size() - 1), lastScan, last);
       }
     }
-    return new RaftLog(segments.size(), first, last, term, torn);
+    return log;
+  }
+
+  /** Repairs the last segment, the only one that a crash can leave incomplete. */
+  private static void repairLast(Segment segment, SegmentScan scan, long lastIndex)
+      throws IOException {
+    if (segment.isOpen()) {
+      repair(segment, scan);
+    } else if (lastIndex < segment.last()) {
+      Files.move(
+          segment.file(),
+          segment.file().resolveSibling("log_" + segment.first() + "-" + lastIndex));
+    }
   }
 
   private static void repair(Segment segment, SegmentScan scan) throws IOException {
@@ -160,6 +188,9 @@ public record RaftLog(
     for (int i = 1; i < segments.size(); i++) {
       Segment before = segments.get(i - 1);
       Segment next = segments.get(i);
+      if (next.first() <= before.last()) {
+        throw leftovers(before, next);
+      }
       if (next.first() != before.last() + 1) {
         throw DataDirectoryException.lost(
             next.file(),
@@ -167,6 +198,20 @@ public record RaftLog(
             "one that begins with entry " + next.first());
       }
     }
+  }
+
+  /**
+   * Describes segments that overlap. A copy over an earlier copy keeps the segment that was open
+   * then. A rejoin helps too, so the data counts as lost.
+   */
+  private static DataDirectoryException leftovers(Segment before, Segment next) {
+    return new DataDirectoryException(
+        ("%s overlaps %s; nothing was changed. Such leftovers remain if a data directory is copied"
+                + " over an earlier copy. Copy the stopped server's directory again, into an empty"
+                + " directory or with 'rsync -a --delete'. If the original is gone, let the server"
+                + " rejoin the cluster")
+            .formatted(next.file(), before.file().getFileName()),
+        true);
   }
 
   private static Segment segment(Path file, String name) throws DataDirectoryException {

@@ -194,9 +194,9 @@ class RaftLogTest {
   }
 
   @Test
-  void overlappingSegmentsAreRejected() throws IOException {
+  void overlappingSegmentsAreRejectedAsLeftoversOfACopy() throws IOException {
     Files.write(file("log_4-4"), second.exact());
-    assertRejected(file("log_4-6"), NAME, "expected a segment that continues " + file("log_4-4"));
+    assertLeftovers("log_4-6", "log_4-4");
   }
 
   @Test
@@ -204,10 +204,7 @@ class RaftLogTest {
     byte[] torn = Arrays.copyOf(last.padded(), last.offset(1) + 50);
     Files.write(file("log_inprogress_7"), torn);
     Files.write(file("log_inprogress_9"), last.padded());
-    assertRejected(
-        file("log_inprogress_9"),
-        NAME,
-        "expected a segment that continues " + file("log_inprogress_7"));
+    assertLeftovers("log_inprogress_9", "log_inprogress_7");
     assertThat(file("log_inprogress_7")).hasBinaryContent(torn);
   }
 
@@ -263,6 +260,13 @@ class RaftLogTest {
   /** Returns the expected summary of a log without a torn entry. */
   private static RaftLog clean(int segments, long lastIndex, long lastTerm) {
     return new RaftLog(segments, lastIndex < 0 ? -1 : 0, lastIndex, lastTerm, 0);
+  }
+
+  private void assertLeftovers(String later, String earlier) {
+    assertThatThrownBy(this::repair)
+        .isInstanceOf(DataDirectoryException.class)
+        .hasMessageContainingAll(file(later) + " overlaps " + earlier, "leftovers", "--delete")
+        .hasMessageNotContaining("missing");
   }
 
   private RaftLog repair() throws IOException {

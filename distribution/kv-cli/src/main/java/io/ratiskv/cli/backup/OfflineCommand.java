@@ -240,6 +240,7 @@ public final class OfflineCommand {
       boolean isIntact =
           contents.snapshots().stream().allMatch(snapshot -> snapshot.summary() != null);
       if (verifies && isIntact) {
+        directory.checkComplete(contents);
         SnapshotSummary state =
             directory.source(Path.of(System.getProperty("java.io.tmpdir"))).summary();
         say(

@@ -4,6 +4,7 @@ import io.ratiskv.protocol.Limits;
 import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.statemachine.LogMemory;
 import io.ratiskv.statemachine.core.MemoryShare;
+import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -52,7 +53,8 @@ public final class RaftSettings {
   private RaftSettings() {}
 
   /**
-   * Applies all settings but {@link #storage}, with the default election timeout.
+   * Applies all settings but the {@linkplain #withStorage storage}, with the default election
+   * timeout.
    *
    * @param segmentBytes size of a log segment; at most the size of the log between two snapshots,
    *     because Ratis purges whole segments. A small heap lowers it
@@ -67,9 +69,19 @@ public final class RaftSettings {
     properties.setTimeDuration(RaftServerConfigKeys.CLOSE_THRESHOLD_KEY, NEVER);
   }
 
-  /** Sets Ratis's storage directory. The default is inside the temporary directory. */
-  public static void storage(RaftProperties properties, Path directory) {
-    RaftServerConfigKeys.setStorageDir(properties, List.of(directory.toFile()));
+  /**
+   * Returns new properties with Ratis's storage directory. The path is not stored as a setting,
+   * because Ratis would split it at each comma, and replace each {@code ${name}} in it.
+   */
+  public static RaftProperties withStorage(Path directory) {
+    return new RaftProperties() {
+      @Override
+      public List<File> getFiles(String name, List<File> defaults) {
+        return name.equals(RaftServerConfigKeys.STORAGE_DIR_KEY)
+            ? List.of(directory.toFile())
+            : super.getFiles(name, defaults);
+      }
+    };
   }
 
   /** Sets the election timeout, and the timeouts that derive from it; see {@link Timeouts}. */
