@@ -373,7 +373,8 @@ public final class KvMember implements AutoCloseable {
           storage.engine(),
           Math.round(limits.dataBytes() * 10.0 / (1 << 20)) / 10.0);
       Membership membership = new Membership(cluster, members, config.data(), tls);
-      JoiningStarter starter = new JoiningStarter(config, server.joins(true).build(), membership);
+      JoiningStarter joining = new JoiningStarter(config, server.joins(true).build(), membership);
+      SameDataStarter starter = new SameDataStarter(config, membership, joining);
       return new KvMember(id, own, membership, Supervisor.start(id, starter, listener));
     }
 
