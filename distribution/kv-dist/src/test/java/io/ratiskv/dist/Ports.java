@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
  * plus 100, 200 and 300.
  */
 final class Ports {
-  private static final int SERVERS = 4;
+  private static final int SERVERS = 7;
 
   private Ports() {}
 
