@@ -27,6 +27,7 @@ import io.ratiskv.service.monitor.ServerRelease;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.service.storage.DataFolderException;
+import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.DatabaseProvider;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.FileDescriptors;
@@ -252,7 +253,15 @@ public final class KvServer implements AutoCloseable {
       rejoin.check(directory);
       PeerGate gate = new PeerGate(context.hooks().isConnected());
       raft = new RatisServer(ratis, directory, addresses, gate, steps, context.fatal());
-      raft.start();
+      try {
+        raft.start();
+      } catch (DamagedSnapshotsException e) {
+        if (!ratis.storage().isOnDisk()) {
+          // Programs catch a DataFolderException if the memory engine's only snapshot is corrupt.
+          directory.checkNewestSnapshot(steps);
+        }
+        throw e;
+      }
       directory.update(directory.incarnation().asRunning());
       MembershipWatch membership =
           new MembershipWatch(configured, directory, raft, context.security());

@@ -88,6 +88,31 @@ class KvServerTest {
 
   @Test
   void aRestoredDirectoryWithoutItsSnapshotDoesNotStartAsAnEmptyCluster() throws IOException {
+    Files.delete(restoreSnapshot());
+
+    assertThatThrownBy(() -> start(false))
+        .isInstanceOfSatisfying(DataFolderException.class, e -> assertThat(e.isDataLost()).isTrue())
+        .hasMessageContaining("found neither");
+  }
+
+  @Test
+  void aRestoredDirectoryWithACorruptSnapshotIsRejectedUntilTheFileIsIntact() throws IOException {
+    Path snapshot = restoreSnapshot();
+    byte[] intact = Files.readAllBytes(snapshot);
+    Files.write(snapshot, Arrays.copyOf(intact, intact.length - 1));
+
+    assertThatThrownBy(() -> start(false))
+        .isInstanceOfSatisfying(DataFolderException.class, e -> assertThat(e.isDataLost()).isTrue())
+        .hasMessageContaining("snapshot.4_11: expected an intact snapshot");
+
+    Files.write(snapshot, intact);
+    try (KvServer server = KvServer.start(config(false), KvServerTest::fail)) {
+      await().atMost(Duration.ofSeconds(60)).until(() -> server.status().now().getReady());
+    }
+  }
+
+  /** Restores the server's data directory, and returns its only snapshot. */
+  private Path restoreSnapshot() throws IOException {
     NewCluster.create(
         "c",
         List.of(RatisMapping.peer(self)),
@@ -95,11 +120,8 @@ class KvServerTest {
         directory.resolve("new"));
     Files.move(directory.resolve("new").resolve("n1"), directory.resolve("n1"));
     try (Stream<Path> files = Files.walk(directory.resolve("n1"))) {
-      Files.delete(files.filter(file -> file.endsWith("snapshot.4_11")).findFirst().orElseThrow());
+      return files.filter(file -> file.endsWith("snapshot.4_11")).findFirst().orElseThrow();
     }
-    assertThatThrownBy(() -> start(false))
-        .isInstanceOfSatisfying(DataFolderException.class, e -> assertThat(e.isDataLost()).isTrue())
-        .hasMessageContaining("found neither");
   }
 
   @Test

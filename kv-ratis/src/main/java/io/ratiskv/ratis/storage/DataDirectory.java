@@ -303,6 +303,16 @@ public final class DataDirectory implements AutoCloseable {
     update(incarnation.withDatabase(storage.isOnDisk()));
   }
 
+  /**
+   * Runs the check that {@link #prepareRaft} may leave to the engine's load. Changes nothing.
+   *
+   * @throws DataDirectoryException if the newest snapshot is corrupt, and the log ends before it
+   */
+  public void checkNewestSnapshot(LongSteps steps) throws IOException {
+    RaftDirectory raft = raftDirectory().with(steps);
+    raft.checkNewestSnapshot(raft.readLog(entry -> {}));
+  }
+
   /** Durably makes {@link #prepareRaft} fail with this message until the data is set aside. */
   public void block(Block block, String message) throws IOException {
     DurableFiles.write(file(block), out -> out.write((message + "\n").getBytes(UTF_8)));
