@@ -53,6 +53,12 @@ public record Membership(
   /** How often a listing looks for committed members: enough for two changes in a row. */
   private static final int ATTEMPTS = 6;
 
+  /**
+   * How many further checks in a row must find a member silent. After a pause of the leader, every
+   * member seems silent until it has responded to the next heartbeat.
+   */
+  private static final int CONFIRMATIONS = 5;
+
   private static final Executor LATER =
       CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
 
@@ -138,7 +144,7 @@ public record Membership(
                 .thenApply(done -> list(changed, configured));
           }
           return supported
-              .thenCompose(ok -> awaitSilence(replaced, System.nanoTime()))
+              .thenCompose(ok -> awaitSilence(replaced, System.nanoTime(), 0))
               .thenCompose(gone -> retire(replaced, members, changed, configured));
         });
   }
@@ -267,14 +273,18 @@ public record Membership(
   /**
    * Completes once the member has been silent for {@link #TIMEOUT}. Fails if that is not so at that
    * time after {@code start}.
+   *
+   * @param silentChecks how many of the preceding checks in a row found the member silent
    */
-  private CompletableFuture<Void> awaitSilence(String id, long start) {
+  private CompletableFuture<Void> awaitSilence(String id, long start, int silentChecks) {
     // During a long catch-up, the wait paces the joining server's retries, which add log entries.
     if (raft.membership().isSilent(id, TIMEOUT) && !raft.isMembershipChanging()) {
-      return CompletableFuture.completedFuture(null);
+      return silentChecks < CONFIRMATIONS
+          ? later().thenCompose(later -> awaitSilence(id, start, silentChecks + 1))
+          : CompletableFuture.completedFuture(null);
     }
     if (System.nanoTime() - start < TIMEOUT.toNanos()) {
-      return later().thenCompose(later -> awaitSilence(id, start));
+      return later().thenCompose(later -> awaitSilence(id, start, 0));
     }
     if (raft.responsivePeers(TIMEOUT).contains(id)) {
       throw refused(id + " is still running and cannot be replaced. Stop it first");

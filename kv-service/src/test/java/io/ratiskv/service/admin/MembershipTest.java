@@ -52,6 +52,7 @@ class MembershipTest {
   private String third = "n3";
   private int electionMillis = 1000;
   private volatile long silentMillis = -1;
+  private Runnable afterEachCheck = () -> {};
 
   @BeforeEach
   void start() {
@@ -176,6 +177,19 @@ class MembershipTest {
     CompletableFuture<MemberList> replacement = membership().add(member(4), "n3");
     raft.apply(raft.next());
     respondAfterMillis(500);
+
+    assertThat(code(replacement)).isEqualTo(Status.Code.FAILED_PRECONDITION);
+    assertThat(raft.nothingSubmitted()).isTrue();
+  }
+
+  /** After a pause of the leader, every member seems silent until its next response arrives. */
+  @Slow
+  @Test
+  void aMemberThatRespondsJustAfterTheLeadersPauseIsNotReplaced() throws Exception {
+    silentMillis = 60_000;
+    afterEachCheck = () -> silentMillis = 0;
+    CompletableFuture<MemberList> replacement = membership().add(member(4), "n3");
+    raft.apply(raft.next());
 
     assertThat(code(replacement)).isEqualTo(Status.Code.FAILED_PRECONDITION);
     assertThat(raft.nothingSubmitted()).isTrue();
@@ -329,6 +343,7 @@ class MembershipTest {
           .setId(RaftPeer.newBuilder().setId(id).build().getRaftPeerProto())
           .setLastRpcElapsedTimeMs(id.equals(third) ? silentMillis : -1);
     }
+    afterEachCheck.run();
     return RoleInfoProto.newBuilder().setLeaderInfo(leader).build();
   }
 
