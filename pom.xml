@@ -770,6 +770,14 @@
       </properties>
     </profile>
     <profile>
+      <!-- Adds those applications to the fast level. integration-tests/releases/compare runs a release's tests of them. -->
+      <id>spring-boot-4</id>
+      <modules>
+        <module>extensions/kv-spring-boot-starter/spring-boot-4</module>
+        <module>integration-tests/spring-boot-example</module>
+      </modules>
+    </profile>
+    <profile>
       <!-- With "full": runs only the tests marked @BeforeRelease. See .ci/before-release. -->
       <id>before-release</id>
       <properties>

@@ -170,7 +170,8 @@ def own_tests(old, new, match):
     flags = (f"-Dkv.version={new.version}", f"-Dkv.local.repository={repository}",
              f"-Dkv.maven.home={Path(shutil.which('mvn')).resolve().parents[1]}")
     tests, left_out = [], defaultdict(list)
-    for module in old.settings(".", "module"):
+    # Several profiles may list a module.
+    for module in dict.fromkeys(old.settings(".", "module")):
         sources = old.root / module / "src/test/java"
         for source in sorted([*sources.rglob("*Test.java"), *sources.rglob("*IT.java")]):
             test_class = ".".join(source.relative_to(sources).with_suffix("").parts)

@@ -55,8 +55,9 @@ class Tree:
     def _build(self):
         print(f"building {self.root}", file=sys.stderr)
         # Releases before 0.9.0 run the static checks by default.
-        run(["mvn", "-q", "-B", "-P!checks", "-Denforcer.skip", "-Dspotless.check.skip", "-DskipTests", "package",
-             "dependency:build-classpath", "-Dmdep.outputFile=target/test-class-path"], self.root)
+        # Those before 0.12.0 need no profile for the modules of Spring Boot 4.
+        run(["mvn", "-q", "-B", "-P!checks,spring-boot-4", "-Denforcer.skip", "-Dspotless.check.skip", "-DskipTests",
+             "package", "dependency:build-classpath", "-Dmdep.outputFile=target/test-class-path"], self.root)
 
     def settings(self, module, element):
         """Returns the text of each such element in a module's pom."""
