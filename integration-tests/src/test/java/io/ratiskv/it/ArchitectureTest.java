@@ -33,6 +33,9 @@ import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import io.ratiskv.ratis.RatisInternals;
+import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.StorageConfig;
 import java.lang.invoke.MethodHandles;
 import java.time.Clock;
 import java.time.Instant;
@@ -135,6 +138,18 @@ class ArchitectureTest {
           .layer(PackageOrder.ROOT)
           .rule();
 
+  /** Three released classes must stay in the top package, but belong below the others. */
+  @ArchTest
+  static final ArchRule theStateMachinesPackagesDependOnlyOnLowerLayers =
+      PackageOrder.of("io.ratiskv.statemachine")
+          .usableByAll(Fatal.class, SnapshotPolicy.class, StorageConfig.class)
+          .layer("core")
+          .layer("runtime")
+          .layer("snapshot")
+          .layer("database")
+          .layer(PackageOrder.ROOT)
+          .rule();
+
   @ArchTest
   static final ArchRule theCoresPackagesDependOnlyOnLowerLayers =
       PackageOrder.of("io.ratiskv.statemachine.core")
@@ -160,7 +175,12 @@ class ArchitectureTest {
   static final ArchRule onlyTheAdaptersUseRatis =
       noClasses()
           .that()
-          .resideOutsideOfPackages("io.ratiskv.statemachine", "io.ratiskv.ratis..")
+          .resideOutsideOfPackages(
+              "io.ratiskv.statemachine",
+              "io.ratiskv.statemachine.runtime",
+              "io.ratiskv.statemachine.snapshot",
+              "io.ratiskv.statemachine.database",
+              "io.ratiskv.ratis..")
           // Member.raftPeer() is public since release 0.1.0.
           .and()
           .doNotHaveFullyQualifiedName("io.ratiskv.service.config.Member")

@@ -27,6 +27,8 @@ final class PackageOrder extends ArchCondition<JavaClass> {
   /** For each subpackage, all those that it may use, including itself. */
   private final Map<String, Set<String>> allowed = new HashMap<>();
 
+  private Class<?>[] shared = {};
+
   private PackageOrder(String parent) {
     super("follow the order in docs/internals/architecture.md");
     this.parent = parent;
@@ -55,6 +57,12 @@ final class PackageOrder extends ArchCondition<JavaClass> {
     return this;
   }
 
+  /** Lets every subpackage use these classes and their nested classes. */
+  PackageOrder usableByAll(Class<?>... types) {
+    shared = types.clone();
+    return this;
+  }
+
   ArchRule rule() {
     return classes().that().resideInAPackage(parent + "..").should(this);
   }
@@ -69,7 +77,9 @@ final class PackageOrder extends ArchCondition<JavaClass> {
     }
     for (Dependency dependency : type.getDirectDependenciesFromSelf()) {
       String target = subpackage(dependency.getTargetClass());
-      if (target != null && !usable.contains(target)) {
+      if (target != null
+          && !usable.contains(target)
+          && !JavaClass.Predicates.belongToAnyOf(shared).test(dependency.getTargetClass())) {
         events.add(SimpleConditionEvent.violated(dependency, dependency.getDescription()));
       }
     }

@@ -1,6 +1,6 @@
 package io.ratiskv.ratis;
 
-import io.ratiskv.statemachine.FileDescriptors;
+import io.ratiskv.statemachine.runtime.FileDescriptors;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.ratis.thirdparty.io.grpc.internal.ObjectPool;

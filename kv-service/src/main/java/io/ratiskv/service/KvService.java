@@ -50,7 +50,7 @@ import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.statemachine.Fatal;
-import io.ratiskv.statemachine.TaskThread;
+import io.ratiskv.statemachine.runtime.TaskThread;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;

@@ -2,6 +2,7 @@ package io.ratiskv.statemachine;
 
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.watch.HistoryFormat;
+import io.ratiskv.statemachine.runtime.DurableFiles;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -21,7 +21,8 @@ final class LogLimit {
   /**
    * Creates a limit.
    *
-   * @param coveredIndex returns {@link SnapshotStorage#coveredIndex}
+   * @param coveredIndex returns {@link
+   *     io.ratiskv.statemachine.snapshot.SnapshotStorage#coveredIndex}
    * @param purge purges the log up to an index
    */
   LogLimit(long maxEntries, LongSupplier coveredIndex, LongConsumer purge) {

@@ -2,6 +2,13 @@ package io.ratiskv.statemachine;
 
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
+import io.ratiskv.statemachine.runtime.LongSteps;
+import io.ratiskv.statemachine.snapshot.EngineStatus;
+import io.ratiskv.statemachine.snapshot.LogRetention;
+import io.ratiskv.statemachine.snapshot.SnapshotContent;
+import io.ratiskv.statemachine.snapshot.SnapshotCounts;
+import io.ratiskv.statemachine.snapshot.SnapshotFile;
+import io.ratiskv.statemachine.snapshot.SnapshotStorage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Set;

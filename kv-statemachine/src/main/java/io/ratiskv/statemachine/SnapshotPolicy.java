@@ -1,5 +1,7 @@
 package io.ratiskv.statemachine;
 
+import io.ratiskv.statemachine.snapshot.LogMemory;
+
 /**
  * Decides when a snapshot is taken: when the entries applied since the last one reach a number of
  * bytes or a number of entries.

@@ -1,6 +1,8 @@
 package io.ratiskv.statemachine;
 
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.snapshot.LogRetention;
+import io.ratiskv.statemachine.snapshot.SnapshotStorage;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;

@@ -1,10 +1,13 @@
 package io.ratiskv.statemachine;
 
-import static io.ratiskv.statemachine.LogMemory.MAX_ENTRIES;
+import static io.ratiskv.statemachine.snapshot.LogMemory.MAX_ENTRIES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.snapshot.DirectoryStorage;
+import io.ratiskv.statemachine.snapshot.LogRetention;
+import io.ratiskv.statemachine.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,6 +3,8 @@ package io.ratiskv.statemachine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.statemachine.snapshot.DirectoryStorage;
+import io.ratiskv.statemachine.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

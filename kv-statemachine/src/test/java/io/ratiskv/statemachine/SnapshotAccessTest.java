@@ -2,6 +2,7 @@ package io.ratiskv.statemachine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

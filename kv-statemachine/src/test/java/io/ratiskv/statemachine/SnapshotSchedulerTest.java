@@ -3,6 +3,8 @@ package io.ratiskv.statemachine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.snapshot.LogRetention;
+import io.ratiskv.statemachine.snapshot.SnapshotStorage;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.locks.ReentrantLock;
 import org.apache.ratis.server.protocol.TermIndex;

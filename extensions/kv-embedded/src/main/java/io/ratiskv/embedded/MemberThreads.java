@@ -1,7 +1,7 @@
 package io.ratiskv.embedded;
 
 import io.ratiskv.ratis.server.RatisTimers;
-import io.ratiskv.statemachine.TaskMonitor;
+import io.ratiskv.statemachine.runtime.TaskMonitor;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.ratiskv.rocksdb;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.ratiskv.statemachine.DatabaseProvider.Mode;
 import io.ratiskv.statemachine.core.database.Base;
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.core.database.StorageException;
+import io.ratiskv.statemachine.database.DatabaseProvider.Mode;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

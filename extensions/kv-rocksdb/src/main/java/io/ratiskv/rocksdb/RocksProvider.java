@@ -1,8 +1,8 @@
 package io.ratiskv.rocksdb;
 
-import io.ratiskv.statemachine.DatabaseProvider;
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.core.database.StorageException;
+import io.ratiskv.statemachine.database.DatabaseProvider;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -2,8 +2,8 @@ package io.ratiskv.rocksdb;
 
 import static java.util.Objects.requireNonNull;
 
-import io.ratiskv.statemachine.DiskSpace;
-import io.ratiskv.statemachine.FileDescriptors;
+import io.ratiskv.statemachine.database.DiskSpace;
+import io.ratiskv.statemachine.runtime.FileDescriptors;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;

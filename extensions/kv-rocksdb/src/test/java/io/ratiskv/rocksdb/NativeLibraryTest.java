@@ -3,7 +3,7 @@ package io.ratiskv.rocksdb;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ratiskv.statemachine.DatabaseProvider;
+import io.ratiskv.statemachine.database.DatabaseProvider;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;

@@ -3,7 +3,7 @@ package io.ratiskv.rocksdb;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ratiskv.statemachine.DatabaseProvider;
+import io.ratiskv.statemachine.database.DatabaseProvider;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Random;

@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ratiskv.statemachine.DatabaseProvider;
-import io.ratiskv.statemachine.DatabaseProvider.Mode;
 import io.ratiskv.statemachine.core.database.Base;
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.core.database.StorageException;
+import io.ratiskv.statemachine.database.DatabaseProvider;
+import io.ratiskv.statemachine.database.DatabaseProvider.Mode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

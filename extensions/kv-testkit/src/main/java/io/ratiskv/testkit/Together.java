@@ -1,6 +1,6 @@
 package io.ratiskv.testkit;
 
-import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionService;

@@ -9,7 +9,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.ratis.storage.OfflineData;
-import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.runtime.DurableFiles;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;

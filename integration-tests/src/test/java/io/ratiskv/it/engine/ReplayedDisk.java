@@ -2,7 +2,7 @@ package io.ratiskv.it.engine;
 
 import static java.util.Objects.requireNonNull;
 
-import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.runtime.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

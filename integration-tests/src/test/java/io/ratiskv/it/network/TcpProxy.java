@@ -2,7 +2,7 @@ package io.ratiskv.it.network;
 
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.config.Member;
-import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -5,7 +5,7 @@ import static io.ratiskv.it.raft.Invariants.check;
 import io.ratiskv.it.raft.Invariants.Members;
 import io.ratiskv.it.raft.Probes.Call;
 import io.ratiskv.it.raft.Trace.State;
-import io.ratiskv.statemachine.SnapshotFile;
+import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;

@@ -30,7 +30,7 @@ enum Point {
 
   // Snapshots
   VERIFY_SNAPSHOT(Kind.STEP, Types.SNAPSHOTS + "SnapshotCheck", "verify", 1),
-  COUNT_CHUNK(Kind.OBSERVED, "io.ratiskv.statemachine.Writeback", "written", 1),
+  COUNT_CHUNK(Kind.OBSERVED, "io.ratiskv.statemachine.runtime.Writeback", "written", 1),
   RECEIVE_CHUNK(Kind.STEP, "server.impl.SnapshotInstallationHandler", "installSnapshot", 1),
   INSTALL(Kind.STEP, Types.STATE, "reloadStateMachine", 1),
   LOAD(Kind.STEP, "io.ratiskv.statemachine.KvStateMachine", "reinitialize", 0),
@@ -44,8 +44,8 @@ enum Point {
   RENAME(Kind.DISK, Types.FILES, "move", 3),
   DELETE(Kind.DISK, Types.FILES, "delete", 1),
   DELETE_TREE(Kind.DISK, Types.DURABLE, "deleteTree", 1),
-  WRITE_BACK(Kind.DISK, "io.ratiskv.statemachine.Writeback", "sync", 1),
-  SYNC_SNAPSHOT(Kind.DISK, "io.ratiskv.statemachine.SnapshotFiles", "force", 1),
+  WRITE_BACK(Kind.DISK, "io.ratiskv.statemachine.runtime.Writeback", "sync", 1),
+  SYNC_SNAPSHOT(Kind.DISK, "io.ratiskv.statemachine.snapshot.SnapshotFiles", "force", 1),
   WRITE_FILE(Kind.DISK, Types.DURABLE, "open", 2),
   SYNC_DIRECTORY(Kind.DISK, Types.DURABLE, "forceDirectory", 1),
 
@@ -74,7 +74,7 @@ enum Point {
     static final String WORKER = SEGMENTS + "Worker";
     static final String SNAPSHOTS = "io.ratiskv.ratis.server.snapshot.";
     static final String FILES = "util.FileUtils";
-    static final String DURABLE = "io.ratiskv.statemachine.DurableFiles";
+    static final String DURABLE = "io.ratiskv.statemachine.runtime.DurableFiles";
   }
 
   final Kind kind;

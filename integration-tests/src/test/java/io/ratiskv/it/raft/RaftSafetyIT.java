@@ -3,7 +3,7 @@ package io.ratiskv.it.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.it.raft.Trace.State;
-import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.runtime.DurableFiles;
 import io.ratiskv.testing.Slow;
 import java.nio.file.Path;
 import java.time.Duration;

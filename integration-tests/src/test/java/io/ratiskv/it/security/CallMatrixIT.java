@@ -21,7 +21,7 @@ import io.ratiskv.it.process.Release;
 import io.ratiskv.it.security.CallKind.Caller;
 import io.ratiskv.it.security.CallKind.Needs;
 import io.ratiskv.protocol.FeatureLevel;
-import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
 import io.ratiskv.testing.BeforeRelease;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;

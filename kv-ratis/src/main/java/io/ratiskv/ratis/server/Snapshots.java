@@ -1,7 +1,7 @@
 package io.ratiskv.ratis.server;
 
 import io.ratiskv.statemachine.KvStateMachine;
-import io.ratiskv.statemachine.TaskMonitor;
+import io.ratiskv.statemachine.runtime.TaskMonitor;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;

@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.ratis.server.log.LogFiles;
 import io.ratiskv.ratis.storage.CommitRecord;
-import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;

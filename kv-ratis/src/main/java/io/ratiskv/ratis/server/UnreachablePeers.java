@@ -5,7 +5,7 @@ import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.Waiting;
 import io.ratiskv.ratis.server.election.FastFailover;
-import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Set;

@@ -1,8 +1,8 @@
 package io.ratiskv.ratis.storage;
 
-import io.ratiskv.statemachine.DurableFiles;
-import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.core.SnapshotSummary;
+import io.ratiskv.statemachine.runtime.DurableFiles;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;

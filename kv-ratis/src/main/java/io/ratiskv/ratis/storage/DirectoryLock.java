@@ -2,7 +2,7 @@ package io.ratiskv.ratis.storage;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.runtime.DurableFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

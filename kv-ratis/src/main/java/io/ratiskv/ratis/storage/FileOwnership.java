@@ -3,7 +3,7 @@ package io.ratiskv.ratis.storage;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.protocol.ShellQuoting;
-import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;

@@ -1,12 +1,12 @@
 package io.ratiskv.ratis.storage;
 
 import io.ratiskv.ratis.storage.RaftLog.Segment;
-import io.ratiskv.statemachine.LogMemory;
-import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
+import io.ratiskv.statemachine.snapshot.LogMemory;
+import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;

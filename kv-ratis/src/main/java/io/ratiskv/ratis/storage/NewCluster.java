@@ -2,8 +2,6 @@ package io.ratiskv.ratis.storage;
 
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.ServerIdentity;
-import io.ratiskv.statemachine.DurableFiles;
-import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.SnapshotView;
@@ -11,6 +9,8 @@ import io.ratiskv.statemachine.core.snapshot.RestoredVersion;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
+import io.ratiskv.statemachine.runtime.DurableFiles;
+import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

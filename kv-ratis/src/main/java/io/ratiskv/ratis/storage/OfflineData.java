@@ -1,11 +1,5 @@
 package io.ratiskv.ratis.storage;
 
-import io.ratiskv.statemachine.DamagedSnapshotsException;
-import io.ratiskv.statemachine.DatabaseDirectory;
-import io.ratiskv.statemachine.DurableFiles;
-import io.ratiskv.statemachine.LongSteps;
-import io.ratiskv.statemachine.SnapshotFile;
-import io.ratiskv.statemachine.StartingSnapshot;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotSummary;
@@ -15,6 +9,12 @@ import io.ratiskv.statemachine.core.snapshot.Backup;
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
+import io.ratiskv.statemachine.database.DatabaseDirectory;
+import io.ratiskv.statemachine.runtime.DurableFiles;
+import io.ratiskv.statemachine.runtime.LongSteps;
+import io.ratiskv.statemachine.snapshot.DamagedSnapshotsException;
+import io.ratiskv.statemachine.snapshot.SnapshotFile;
+import io.ratiskv.statemachine.snapshot.StartingSnapshot;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.ratiskv.ratis.storage;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.ratis.Peer;
-import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.runtime.DurableFiles;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;

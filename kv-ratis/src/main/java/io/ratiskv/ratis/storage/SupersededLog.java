@@ -1,7 +1,7 @@
 package io.ratiskv.ratis.storage;
 
 import io.ratiskv.ratis.storage.RaftLog.Segment;
-import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.runtime.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;

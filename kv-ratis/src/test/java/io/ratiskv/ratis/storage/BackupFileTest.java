@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ratiskv.statemachine.Writeback;
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
+import io.ratiskv.statemachine.runtime.Writeback;
 import io.ratiskv.testing.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

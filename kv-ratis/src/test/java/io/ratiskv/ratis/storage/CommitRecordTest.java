@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.ServerIdentity;
-import io.ratiskv.statemachine.DurableFiles;
-import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
+import io.ratiskv.statemachine.runtime.DurableFiles;
+import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,7 +3,7 @@ package io.ratiskv.ratis.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.runtime.DurableFiles;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;

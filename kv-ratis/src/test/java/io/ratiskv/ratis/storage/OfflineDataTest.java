@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.ServerIdentity;
-import io.ratiskv.statemachine.DamagedSnapshotsException;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotView;
 import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
+import io.ratiskv.statemachine.snapshot.DamagedSnapshotsException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,9 +2,9 @@ package io.ratiskv.ratis.storage;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
+import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;

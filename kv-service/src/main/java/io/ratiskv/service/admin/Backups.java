@@ -3,8 +3,8 @@ package io.ratiskv.service.admin;
 import static io.ratiskv.ratis.server.AdminFailures.retryable;
 
 import io.ratiskv.protocol.v1.BackupPart;
-import io.ratiskv.statemachine.DaemonThreads;
-import io.ratiskv.statemachine.SnapshotContent;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
+import io.ratiskv.statemachine.snapshot.SnapshotContent;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CancellationException;

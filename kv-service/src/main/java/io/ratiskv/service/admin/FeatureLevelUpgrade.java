@@ -1,8 +1,8 @@
 package io.ratiskv.service.admin;
 
 import io.ratiskv.service.commit.Committer;
-import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
 import java.util.function.IntSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -9,7 +9,7 @@ import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.service.commit.QuorumDisk;
 import io.ratiskv.service.security.Credentials;
-import io.ratiskv.statemachine.DiskSpace;
+import io.ratiskv.statemachine.database.DiskSpace;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

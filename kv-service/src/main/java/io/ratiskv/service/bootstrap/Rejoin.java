@@ -15,7 +15,7 @@ import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.security.Security;
-import io.ratiskv.statemachine.DamagedSnapshotsException;
+import io.ratiskv.statemachine.snapshot.DamagedSnapshotsException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

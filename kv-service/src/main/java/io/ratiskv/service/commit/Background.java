@@ -1,6 +1,6 @@
 package io.ratiskv.service.commit;
 
-import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
 import java.util.concurrent.Executor;
 
 /**

@@ -1,6 +1,6 @@
 package io.ratiskv.service.commit;
 
-import io.ratiskv.statemachine.DiskSpace;
+import io.ratiskv.statemachine.database.DiskSpace;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.BinaryOperator;

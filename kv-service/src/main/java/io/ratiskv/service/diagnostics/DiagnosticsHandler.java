@@ -10,7 +10,7 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.SampleLoadRequest;
 import io.ratiskv.ratis.server.AdminFailures;
 import io.ratiskv.service.commit.Committer;
-import io.ratiskv.statemachine.TaskThread;
+import io.ratiskv.statemachine.runtime.TaskThread;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;

@@ -6,7 +6,7 @@ import io.ratiskv.ratis.GrpcConnections;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Security;
-import io.ratiskv.statemachine.FileDescriptors;
+import io.ratiskv.statemachine.runtime.FileDescriptors;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;

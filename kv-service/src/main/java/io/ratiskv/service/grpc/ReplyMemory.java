@@ -4,8 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.protocol.Headers;
 import io.ratiskv.protocol.v1.KvGrpc;
-import io.ratiskv.statemachine.TaskThread;
 import io.ratiskv.statemachine.core.MemoryShare;
+import io.ratiskv.statemachine.runtime.TaskThread;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

@@ -3,7 +3,7 @@ package io.ratiskv.service.http;
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.service.monitor.Json;
-import io.ratiskv.statemachine.TaskMonitor;
+import io.ratiskv.statemachine.runtime.TaskMonitor;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.ratiskv.service.http;
 
-import io.ratiskv.statemachine.FileDescriptors;
+import io.ratiskv.statemachine.runtime.FileDescriptors;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Set;

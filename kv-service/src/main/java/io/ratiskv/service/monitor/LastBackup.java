@@ -2,7 +2,7 @@ package io.ratiskv.service.monitor;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.runtime.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;

@@ -16,7 +16,7 @@ import io.ratiskv.service.grpc.RelayMemory;
 import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Principal;
-import io.ratiskv.statemachine.FileDescriptors;
+import io.ratiskv.statemachine.runtime.FileDescriptors;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.thirdparty.io.grpc.Attributes;

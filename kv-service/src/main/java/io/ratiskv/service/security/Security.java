@@ -1,6 +1,6 @@
 package io.ratiskv.service.security;
 
-import io.ratiskv.statemachine.TaskThread;
+import io.ratiskv.statemachine.runtime.TaskThread;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

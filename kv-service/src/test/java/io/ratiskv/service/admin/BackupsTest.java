@@ -6,7 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.BackupPart;
-import io.ratiskv.statemachine.SnapshotContent;
+import io.ratiskv.statemachine.snapshot.SnapshotContent;
 import java.io.InputStream;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;

@@ -2,7 +2,7 @@ package io.ratiskv.service.commit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ratiskv.statemachine.DiskSpace;
+import io.ratiskv.statemachine.database.DiskSpace;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

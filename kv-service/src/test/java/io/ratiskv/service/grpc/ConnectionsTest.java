@@ -11,7 +11,7 @@ import io.ratiskv.ratis.GrpcConnections;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.service.security.SecurityConfig;
-import io.ratiskv.statemachine.FileDescriptors;
+import io.ratiskv.statemachine.runtime.FileDescriptors;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.ratiskv.statemachine.core;
 
 import io.ratiskv.protocol.v1.Operation;
-import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.runtime.DurableFiles;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.ratiskv.cli.backup;
 
-import io.ratiskv.statemachine.DaemonThreads;
-import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
+import io.ratiskv.statemachine.runtime.DurableFiles;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -9,7 +9,7 @@ import io.ratiskv.cli.continuous.Point;
 import io.ratiskv.cli.continuous.Rehearsal;
 import io.ratiskv.cli.continuous.ReplayState;
 import io.ratiskv.service.monitor.Json;
-import io.ratiskv.statemachine.LongSteps;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -9,7 +9,7 @@ import io.ratiskv.cli.continuous.History;
 import io.ratiskv.cli.continuous.PastChange;
 import io.ratiskv.cli.continuous.Point;
 import io.ratiskv.cli.continuous.ReplayOptions;
-import io.ratiskv.statemachine.LongSteps;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package io.ratiskv.cli.backup;
 
 import io.ratiskv.cli.console.Shell;
-import io.ratiskv.statemachine.SnapshotFile;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
+import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -4,7 +4,7 @@ import static io.ratiskv.protocol.FeatureLevel.NEWEST;
 
 import io.ratiskv.cli.console.DurationWords;
 import io.ratiskv.client.ServerStatus;
-import io.ratiskv.statemachine.LongSteps;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -2,7 +2,7 @@ package io.ratiskv.cli.continuous;
 
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
-import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.runtime.DurableFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

@@ -2,8 +2,8 @@ package io.ratiskv.cli.continuous;
 
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
-import io.ratiskv.statemachine.DurableFiles;
 import io.ratiskv.statemachine.core.SnapshotSummary;
+import io.ratiskv.statemachine.runtime.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -2,7 +2,6 @@ package io.ratiskv.cli.continuous;
 
 import io.ratiskv.cli.continuous.PastChange.Origin;
 import io.ratiskv.protocol.v1.LogEntry;
-import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Reply;
@@ -13,6 +12,7 @@ import io.ratiskv.statemachine.core.map.Value;
 import io.ratiskv.statemachine.core.watch.ChangeHistory.Change;
 import io.ratiskv.statemachine.core.watch.WatchCursor;
 import io.ratiskv.statemachine.core.watch.WatchedRanges;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;

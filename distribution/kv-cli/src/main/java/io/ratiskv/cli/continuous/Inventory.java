@@ -2,9 +2,9 @@ package io.ratiskv.cli.continuous;
 
 import io.ratiskv.cli.continuous.LogFile.LogRecord;
 import io.ratiskv.cli.continuous.LogFormat.Frame;
-import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

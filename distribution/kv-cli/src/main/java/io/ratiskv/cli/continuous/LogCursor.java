@@ -1,7 +1,7 @@
 package io.ratiskv.cli.continuous;
 
 import io.ratiskv.cli.continuous.LogFile.LogRecord;
-import io.ratiskv.statemachine.LongSteps;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayDeque;

@@ -2,7 +2,7 @@ package io.ratiskv.cli.continuous;
 
 import io.ratiskv.cli.continuous.LogFile.LogRecord;
 import io.ratiskv.cli.continuous.LogFormat.Header;
-import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.runtime.DurableFiles;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;

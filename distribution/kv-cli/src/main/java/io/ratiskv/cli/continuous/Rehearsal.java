@@ -1,10 +1,10 @@
 package io.ratiskv.cli.continuous;
 
 import io.ratiskv.cli.continuous.Inventory.Range;
-import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.SnapshotView;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -2,13 +2,13 @@ package io.ratiskv.cli.continuous;
 
 import io.ratiskv.cli.continuous.Inventory.Bound;
 import io.ratiskv.protocol.Limits;
-import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Reply;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.SnapshotView;
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;

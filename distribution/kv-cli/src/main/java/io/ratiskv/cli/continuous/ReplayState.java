@@ -1,9 +1,5 @@
 package io.ratiskv.cli.continuous;
 
-import io.ratiskv.statemachine.DatabaseProvider;
-import io.ratiskv.statemachine.DatabaseProvider.Mode;
-import io.ratiskv.statemachine.DurableFiles;
-import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.MemoryShare;
@@ -13,6 +9,10 @@ import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.statemachine.core.disk.DiskState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
+import io.ratiskv.statemachine.database.DatabaseProvider;
+import io.ratiskv.statemachine.database.DatabaseProvider.Mode;
+import io.ratiskv.statemachine.runtime.DurableFiles;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,7 +1,7 @@
 package io.ratiskv.cli.continuous;
 
 import io.ratiskv.cli.console.SignalHook;
-import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.runtime.DurableFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,6 +1,6 @@
 package io.ratiskv.cli.server;
 
-import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.util.ArrayDeque;

@@ -6,7 +6,7 @@ import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;

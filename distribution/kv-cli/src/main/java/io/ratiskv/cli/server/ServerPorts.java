@@ -11,7 +11,7 @@ import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.http.DataApi;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.service.security.TlsFiles;
-import io.ratiskv.statemachine.FileDescriptors;
+import io.ratiskv.statemachine.runtime.FileDescriptors;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

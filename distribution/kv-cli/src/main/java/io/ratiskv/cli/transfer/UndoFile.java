@@ -12,7 +12,7 @@ import io.ratiskv.client.RequestId;
 import io.ratiskv.client.Resolution;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.TransactionResult;
-import io.ratiskv.statemachine.DurableFiles;
+import io.ratiskv.statemachine.runtime.DurableFiles;
 import java.io.IOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;

@@ -2,8 +2,8 @@ package io.ratiskv.cli.continuous;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ratiskv.statemachine.DurableFiles;
-import io.ratiskv.statemachine.LongSteps;
+import io.ratiskv.statemachine.runtime.DurableFiles;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.testing.TestSeed;
 import java.io.IOException;
 import java.nio.file.Files;

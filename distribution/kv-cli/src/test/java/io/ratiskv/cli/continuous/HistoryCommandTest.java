@@ -9,8 +9,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.cli.Run;
 import io.ratiskv.protocol.v1.Operation;
-import io.ratiskv.statemachine.LongSteps;
 import io.ratiskv.statemachine.core.map.KeyRange;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;

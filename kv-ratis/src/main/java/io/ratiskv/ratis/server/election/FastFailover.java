@@ -4,7 +4,7 @@ import io.ratiskv.protocol.HostNames;
 import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.PeerGate;
-import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.Proxy;

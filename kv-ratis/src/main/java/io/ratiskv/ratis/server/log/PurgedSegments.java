@@ -1,7 +1,7 @@
 package io.ratiskv.ratis.server.log;
 
-import io.ratiskv.statemachine.DaemonThreads;
-import io.ratiskv.statemachine.FileDescriptors;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
+import io.ratiskv.statemachine.runtime.FileDescriptors;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

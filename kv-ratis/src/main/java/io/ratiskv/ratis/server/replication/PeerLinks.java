@@ -3,7 +3,7 @@ package io.ratiskv.ratis.server.replication;
 import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.settings.Timeouts;
-import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;

@@ -2,7 +2,7 @@ package io.ratiskv.ratis.server.replication;
 
 import io.ratiskv.ratis.server.election.Candidacy;
 import io.ratiskv.ratis.server.snapshot.SnapshotCall;
-import io.ratiskv.statemachine.DaemonThreads;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
 import java.util.concurrent.Executor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;

@@ -2,8 +2,8 @@ package io.ratiskv.ratis.server.settings;
 
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.ratis.RaftConfig;
-import io.ratiskv.statemachine.LogMemory;
 import io.ratiskv.statemachine.core.MemoryShare;
+import io.ratiskv.statemachine.snapshot.LogMemory;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,10 +2,10 @@ package io.ratiskv.ratis.server.snapshot;
 
 import io.ratiskv.ratis.server.settings.RaftSettings;
 import io.ratiskv.ratis.server.settings.Timeouts;
-import io.ratiskv.statemachine.DaemonThreads;
 import io.ratiskv.statemachine.KvStateMachine;
-import io.ratiskv.statemachine.SnapshotFile;
-import io.ratiskv.statemachine.TaskMonitor;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
+import io.ratiskv.statemachine.runtime.TaskMonitor;
+import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -1,8 +1,8 @@
 package io.ratiskv.ratis.server.snapshot;
 
 import io.ratiskv.ratis.server.settings.RaftSettings;
-import io.ratiskv.statemachine.SnapshotContent;
-import io.ratiskv.statemachine.SnapshotFile;
+import io.ratiskv.statemachine.snapshot.SnapshotContent;
+import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.MessageDigest;

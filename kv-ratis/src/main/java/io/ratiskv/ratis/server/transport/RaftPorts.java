@@ -12,7 +12,7 @@ import io.ratiskv.ratis.ToolRequests;
 import io.ratiskv.ratis.server.replication.LostEntries;
 import io.ratiskv.ratis.server.replication.PeerLinks;
 import io.ratiskv.ratis.server.replication.PeerPing;
-import io.ratiskv.statemachine.FileDescriptors;
+import io.ratiskv.statemachine.runtime.FileDescriptors;
 import java.util.EnumSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;

@@ -2,7 +2,7 @@ package io.ratiskv.ratis.server.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ratiskv.statemachine.SnapshotContent;
+import io.ratiskv.statemachine.snapshot.SnapshotContent;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.OptionalLong;

@@ -1,9 +1,0 @@
-package io.ratiskv.statemachine;
-
-/**
- * Counts the snapshots that this server has taken since it started.
- *
- * @param nanos the total time spent writing them
- * @param lastMillis when the last one was finished, in Unix milliseconds; 0 if none was
- */
-public record SnapshotCounts(long taken, long failed, long nanos, long lastMillis) {}
