@@ -4,10 +4,10 @@ import json
 import shutil
 import signal
 import time
-from typing import Callable
+from typing import Callable, Union
 
 from background import VALUE_BYTES, spread
-from clusters import HTTP, SERVERS, Cluster, Ours
+from clusters import HTTP, SERVERS, Etcd, Ours
 
 PHASES = ["first byte", "last byte", "loaded", "caught up"]
 POLL_SECONDS = 0.03
@@ -20,7 +20,7 @@ Condition = Callable[[], object]
 class Rejoins:
     """Replaces followers of one cluster, and collects the results by the rate of puts."""
 
-    def __init__(self, cluster: Cluster, keys: int, timeout_seconds: float) -> None:
+    def __init__(self, cluster: Union[Ours, Etcd], keys: int, timeout_seconds: float) -> None:
         self.cluster, self.keys, self.timeout_seconds = cluster, keys, timeout_seconds
         self.results: dict[int, list[dict[str, float]]] = {}
 
@@ -61,7 +61,8 @@ class Rejoins:
             while not is_done():
                 cluster.check_running(lost)
                 if time.time() - begin > self.timeout_seconds:
-                    raise SystemExit(f'"{phase}" was not reached in {self.timeout_seconds:.0f} s: see {cluster.log(lost)}')
+                    raise SystemExit(
+                        f'"{phase}" was not reached in {self.timeout_seconds:.0f} s: see {cluster.log(lost)}')
                 time.sleep(POLL_SECONDS)
             result[phase] = time.time() - begin
         result.update(cluster.ask("report"), elections=self.status(leader)["term"] - term)
@@ -105,7 +106,8 @@ class Rejoins:
                 lambda: etcd.is_ready(lost)]
 
     def call_etcd(self, server: int, method: str, **fields: object) -> dict:
-        with HTTP.open(f"http://{self.cluster.address(server, 0)}/v3/{method}", json.dumps(fields).encode(), timeout=30) as response:
+        url = f"http://{self.cluster.address(server, 0)}/v3/{method}"
+        with HTTP.open(url, json.dumps(fields).encode(), timeout=30) as response:
             return json.load(response)
 
     def status(self, server: int) -> dict:
@@ -117,7 +119,7 @@ class Rejoins:
         return {"leads": status.get("leader") == status["header"]["member_id"], "term": int(status["raftTerm"])}
 
     def rows(self) -> list[list[object]]:
-        """Returns a row for each rate: the medians of the rounds with their ranges, and the sums of errors and elections."""
+        """Returns a row for each rate: the rounds' medians and ranges, and the sums of errors and elections."""
         return [[self.cluster.name, rate,
                  *(spread([each[phase] for each in results]) for phase in PHASES),
                  spread([each["p99"] for each in results]) if rate else "",
