@@ -1,14 +1,11 @@
 package io.ratiskv.ratis.server;
 
-import static java.util.Objects.requireNonNull;
-
 import io.ratiskv.ratis.server.log.LogFiles;
 import io.ratiskv.ratis.storage.CommitRecord;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.runtime.DaemonThreads;
 import java.io.IOException;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.ratis.server.RaftServer;
@@ -37,6 +34,12 @@ final class StorageWatch implements Fatal {
 
   /** Whether the previous check found a loss. Confined to the thread of {@link #check}. */
   private boolean wasLost;
+
+  /** Whether a halt has looked at the disk. Guarded by this. */
+  private boolean isInspected;
+
+  /** The explanation of a loss that the first halt has found. */
+  private volatile @Nullable String lossAtHalt;
 
   /** Creates a watch that passes each halt on to {@code fatal}. */
   StorageWatch(CommitRecord record, Fatal fatal) {
@@ -78,26 +81,36 @@ final class StorageWatch implements Fatal {
   /** Records the commit index, and names a loss of the files if that has caused the failure. */
   @Override
   public void halt(Reason reason, String message, Throwable cause) {
-    String told = message;
     try {
       Watched now = watched;
       if (now != null && reason != Reason.REMOVED) {
-        AtomicReference<String> explained = new AtomicReference<>(message);
-        Runnable inspect =
-            () -> {
-              now.loss().get().ifPresent(loss -> explained.set(explain(loss, now)));
-              record.raiseTo(now.committed().getAsLong());
-            };
-        Thread last = DaemonThreads.named("kv-storage-watch").newThread(inspect);
-        last.start();
-        last.join(TIMEOUT_MILLIS);
-        told = requireNonNull(explained.get());
+        inspectOnce(now);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      fatal.halt(reason, told, cause);
+      String explained = lossAtHalt;
+      fatal.halt(reason, explained == null ? message : explained, cause);
     }
+  }
+
+  /**
+   * Uses the disk for the first halt only; concurrent ones wait for that. In an embedded member, a
+   * failed log causes a halt for each queued entry.
+   */
+  private synchronized void inspectOnce(Watched now) throws InterruptedException {
+    if (isInspected) {
+      return;
+    }
+    Runnable inspect =
+        () -> {
+          now.loss().get().ifPresent(loss -> lossAtHalt = explain(loss, now));
+          record.raiseTo(now.committed().getAsLong());
+        };
+    Thread last = DaemonThreads.named("kv-storage-watch").newThread(inspect);
+    last.start();
+    isInspected = true;
+    last.join(TIMEOUT_MILLIS);
   }
 
   private static String explain(String loss, Watched server) {

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,6 +64,29 @@ class StorageWatchTest {
     assertThat(halts).containsExactly("Ratis has shut down");
     await().until(() -> Files.exists(record));
     assertThat(record).content().contains("index=7");
+  }
+
+  /** Ratis reports a failed log once for each queued entry. */
+  @Test
+  void aHungDiskDelaysOnlyTheFirstOfManyHalts() {
+    Semaphore disk = new Semaphore(0);
+    watch.start(
+        () -> {
+          disk.acquireUninterruptibly();
+          return loss;
+        },
+        () -> -1);
+    try {
+      for (int i = 0; i < 3; i++) {
+        watch.halt(Fatal.Reason.LOG_FAILED, "cannot write", new IOException());
+      }
+
+      assertThat(halts).containsExactly("cannot write", "cannot write", "cannot write");
+      await().until(disk::hasQueuedThreads);
+      assertThat(disk.getQueueLength()).isEqualTo(1);
+    } finally {
+      disk.release(3);
+    }
   }
 
   @Test
