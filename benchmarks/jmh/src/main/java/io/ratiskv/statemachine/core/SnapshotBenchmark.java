@@ -1,9 +1,9 @@
 package io.ratiskv.statemachine.core;
 
 import io.ratiskv.protocol.v1.Operation;
-import io.ratiskv.statemachine.runtime.DurableFiles;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
+import io.ratiskv.statemachine.runtime.DurableFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
