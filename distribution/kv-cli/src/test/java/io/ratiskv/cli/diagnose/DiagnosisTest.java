@@ -284,8 +284,14 @@ class DiagnosisTest {
     return cluster.client().name(name).timeout(TIMEOUT).build();
   }
 
+  /** Returns a follower's endpoint once it knows the leader, which a quorum may elect earlier. */
   private String follower() {
-    return cluster.endpoints().get((cluster.servers().indexOf(cluster.leader()) + 1) % 3);
+    String leader = cluster.leader();
+    String follower = cluster.endpoints().get((cluster.servers().indexOf(leader) + 1) % 3);
+    try (KvAdmin admin = KvAdmin.withTimeout(TIMEOUT)) {
+      eventually(() -> assertThat(admin.status(follower).raft().leader()).isNotEmpty());
+    }
+    return follower;
   }
 
   private static void eventually(Runnable assertion) {
