@@ -101,11 +101,16 @@ class MovedClusterIT extends RejoiningServers {
   @Test
   void aCopyOfOneServerOfAMovedClusterDoesNotStartEither() throws IOException {
     startCluster(3);
+    kill(members.get(2));
+    KvProcesses.delete(data(members.get(2)));
+    start(members.get(2));
     killAll();
     Path copy = folder.resolve("copy");
     KvProcesses.copy(data(members.get(0)), copy);
     members = members.stream().map(old -> member(old.id())).toList();
-    startAll(members);
+    startAll(members.subList(0, 2));
+    // The third member has an id that the setting does not name, and hangs.
+    listenAt(members.subList(2, 3));
     Member moved = member("n1");
 
     assertThatThrownBy(() -> open(moved, List.of(moved, members.get(1), members.get(2)), copy))

@@ -4,6 +4,7 @@ import io.ratiskv.protocol.ClusterIdentity;
 import io.ratiskv.protocol.v1.MemberStatuses;
 import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.Peer;
+import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.statemachine.runtime.DaemonThreads;
@@ -69,13 +70,16 @@ public final class CopyCheck {
    */
   private static Optional<String> findThroughOthers(
       ServerConfig config, Peer former, PeerAdminClient cluster) {
+    List<Member> others =
+        config.members().stream().filter(member -> !member.equals(config.self())).toList();
+    // A member that hangs must not delay the replies. After a rejoin, only its address matches.
     List<String> except = new ArrayList<>(ServersSetting.others(config));
+    others.forEach(member -> except.add(member.client().toString()));
     // A server before release 0.12.0 would ask the original of the whole cluster.
     except.add(former.client());
     Executor threads = DaemonThreads.pool("kv-copy-check", config.members().size());
     List<CompletableFuture<MemberStatuses>> replies =
-        config.members().stream()
-            .filter(member -> !member.equals(config.self()))
+        others.stream()
             .map(
                 member ->
                     TaskMonitor.supplyAsync(
