@@ -152,6 +152,19 @@ class MembershipIT extends RejoiningServers {
     assertThat(awaitHalt(first)).isEqualTo(Fatal.Reason.REMOVED);
   }
 
+  @Test
+  void aRemovedServerStopsAtEveryStartAlthoughItsSettingsListNoMember() throws IOException {
+    startCluster(1);
+    Member first = members.get(0);
+    add("n2");
+    askLeader((admin, leader) -> admin.removeMember(leader, first.id()));
+    assertThat(awaitHalt(first)).isEqualTo(Fatal.Reason.REMOVED);
+
+    open(first, List.of(first), data(first));
+
+    assertThat(awaitHalt(first)).isEqualTo(Fatal.Reason.REMOVED);
+  }
+
   /** After a restart, only a snapshot tells Ratis that the server was a member. */
   private void takeSnapshot(Member server) {
     try (KvClient client = client();

@@ -185,14 +185,14 @@ public final class AddressBook {
       return known;
     }
     List<Peer> current = peers(configuration.getCurrentPeers());
-    if (listsSelf(current)) {
+    List<Peer> previous = peers(configuration.getPreviousPeers());
+    if (listsSelf(current) || listsSelf(previous)) {
       wasAdded = true;
     }
     if (hasClusterMoved || !wasAdded) {
       current = replace(current);
     }
     // During the first change after a move, only the new half has the new addresses.
-    List<Peer> previous = peers(configuration.getPreviousPeers());
     if (hasClusterMoved || !listsSelf(previous)) {
       previous = replace(previous);
     }

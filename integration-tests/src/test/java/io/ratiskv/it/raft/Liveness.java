@@ -1,6 +1,7 @@
 package io.ratiskv.it.raft;
 
 import io.ratiskv.it.raft.Trace.State;
+import io.ratiskv.ratis.server.election.Standing;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -94,13 +95,20 @@ final class Liveness {
     }
   }
 
-  /** Returns false if all servers that a server could ask for the leader have been removed. */
+  /**
+   * Returns false if all servers that a server could ask for the leader have been removed. A
+   * joining server may ask only those of its setting.
+   */
   private boolean knowsAMember(Node node) {
     return cluster.members().stream()
         .anyMatch(
             each ->
-                node.servers.contains(each.member)
-                    || runs(node, raft -> Observer.members(raft.getRaftConf()).lists(each.id)));
+                node.servers.contains(each.member) || runs(node, raft -> hasLearned(raft, each)));
+  }
+
+  private static boolean hasLearned(RaftServer.Division raft, Node member) {
+    return Standing.of(raft) != Standing.JOINING
+        && Observer.members(raft.getRaftConf()).lists(member.id);
   }
 
   private void awaitMembers() throws IOException {
