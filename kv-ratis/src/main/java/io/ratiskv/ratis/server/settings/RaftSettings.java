@@ -41,8 +41,16 @@ public final class RaftSettings {
    */
   public static final int SNAPSHOT_CHUNK_BYTES = 32 << 10;
 
-  /** The maximum chunks in flight (1.75 MiB): one less than the limit that Ratis gets. */
+  /** The maximum requests of a transfer in flight: one less than the limit that Ratis gets. */
   public static final int SNAPSHOT_WINDOW = 56;
+
+  /**
+   * The maximum chunks in those requests: 3.25 MiB, or 1.75 MiB with a heap below 256 MiB. Only a
+   * fast link gets several chunks in a request. More would need a longer timeout, and Ratis keeps
+   * each request on the heap for that long.
+   */
+  public static final int SNAPSHOT_WINDOW_CHUNKS =
+      MemoryShare.HEAP_BYTES < (256L << 20) ? SNAPSHOT_WINDOW : 104;
 
   /** The most entries in a message. A follower allows 4 KiB for each until it is applied. */
   private static final int MAX_MESSAGE_ENTRIES = (int) (WINDOW_BYTES / (4 << 10));
@@ -158,7 +166,7 @@ public final class RaftSettings {
     RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(
         properties, SizeInBytes.valueOf(SNAPSHOT_CHUNK_BYTES));
     // A chunk times out after the product of these two. It waits behind a full window, which takes
-    // half that time on the slowest supported link.
+    // half that time on the slowest supported link, or nine tenths if the link was fast until now.
     GrpcConfigKeys.Server.setInstallSnapshotRequestElementLimit(properties, SNAPSHOT_WINDOW + 1);
     GrpcConfigKeys.Server.setInstallSnapshotRequestTimeout(
         properties,

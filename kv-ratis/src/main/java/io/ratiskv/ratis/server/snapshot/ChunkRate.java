@@ -9,9 +9,10 @@ import java.util.function.BooleanSupplier;
  * slow link needs small ones. On a fast link, handling those would take more time than the data.
  *
  * <p>Requests are large while each round of chunks leaves within two election timeouts. A round
- * exceeds two windows, so most of it has then arrived, and a large request takes less than a
- * quarter of an election timeout. If the link then slows down, those in flight arrive too late, so
- * requests stay small if the leader needs this follower's responses. Not thread-safe.
+ * exceeds two windows of small requests, so most of the first has then arrived, and a large request
+ * takes less than a quarter of an election timeout. If the link then slows down, those in flight
+ * arrive too late, so requests stay small if the leader needs this follower's responses. Not
+ * thread-safe.
  */
 final class ChunkRate {
   static final int MAX_PER_REQUEST = 8;

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The log appender's thread sends; any thread may deliver replies.
  */
 public final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
-  private final Semaphore window = new Semaphore(RaftSettings.SNAPSHOT_WINDOW);
+  private final Semaphore freeRequests = new Semaphore(RaftSettings.SNAPSHOT_WINDOW);
+  private final Semaphore freeChunks = new Semaphore(RaftSettings.SNAPSHOT_WINDOW_CHUNKS);
 
   /** The number of chunks in each request in flight, oldest first. */
   private final Queue<Integer> inFlight = new ConcurrentLinkedQueue<>();
@@ -48,13 +49,15 @@ public final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
           @Override
           public void onMessage(A reply) {
             super.onMessage(reply);
-            window.release(requireNonNullElse(inFlight.poll(), 0));
+            freeRequests.release();
+            freeChunks.release(requireNonNullElse(inFlight.poll(), 0));
           }
 
           @Override
           public void onClose(Status status, Metadata trailers) {
             closed = status;
-            window.release(RaftSettings.SNAPSHOT_WINDOW);
+            freeRequests.release(RaftSettings.SNAPSHOT_WINDOW);
+            freeChunks.release(RaftSettings.SNAPSHOT_WINDOW_CHUNKS);
             super.onClose(status, trailers);
           }
         },
@@ -73,7 +76,8 @@ public final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
     hasSent = true;
     int chunks = chunksOf(request);
     try {
-      window.acquire(chunks);
+      freeRequests.acquire();
+      freeChunks.acquire(chunks);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw Status.CANCELLED.withCause(e).asRuntimeException();

@@ -27,7 +27,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 public final class SnapshotChunks {
   /** One buffer for each chunk in flight or in the request that waits to be sent, and a spare. */
   private final byte[][] buffers =
-      new byte[RaftSettings.SNAPSHOT_WINDOW + ChunkRate.MAX_PER_REQUEST + 1][0];
+      new byte[RaftSettings.SNAPSHOT_WINDOW_CHUNKS + ChunkRate.MAX_PER_REQUEST + 1][0];
 
   private final Duration electionTimeout;
   private final BooleanSupplier hasOtherQuorum;

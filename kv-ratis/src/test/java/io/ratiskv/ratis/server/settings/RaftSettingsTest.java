@@ -41,7 +41,9 @@ class RaftSettingsTest {
                 .multiply(limit)
                 .toLong(TimeUnit.MILLISECONDS))
         .as("the timeout of a chunk behind a full window, with a margin")
-        .isGreaterThan(chunkMillis * limit * 3 / 2);
+        .isGreaterThan(chunkMillis * limit * 3 / 2)
+        .as("the timeout behind the window of a link that was fast until now")
+        .isGreaterThan(chunkMillis * RaftSettings.SNAPSHOT_WINDOW_CHUNKS);
     assertThat(chunkMillis)
         .as("chunks replace the heartbeats")
         .isLessThan(RaftServerConfigKeys.Rpc.timeoutMin(settings).toLong(TimeUnit.MILLISECONDS));

@@ -96,13 +96,13 @@ class SnapshotTransferTest {
   }
 
   @Test
-  void largeRequestsHaveNoMoreBytesInFlightThanSmallOnes() {
+  void largeRequestsAreLimitedByTheirChunks() {
     byte[] data = new byte[ChunkRate.MAX_PER_REQUEST * RaftSettings.SNAPSHOT_CHUNK_BYTES];
     InstallSnapshotRequestProto large = chunk(0, ByteString.copyFrom(data), false);
     CompletableFuture<Void> sender =
         CompletableFuture.runAsync(
             () -> IntStream.range(0, 100).forEach(i -> call.sendMessage(large)));
-    int fit = RaftSettings.SNAPSHOT_WINDOW / ChunkRate.MAX_PER_REQUEST;
+    int fit = RaftSettings.SNAPSHOT_WINDOW_CHUNKS / ChunkRate.MAX_PER_REQUEST;
     await().until(() -> wire.sent == fit);
     wire.listener.onMessage("reply");
     await().until(() -> wire.sent == fit + 1);
@@ -155,7 +155,7 @@ class SnapshotTransferTest {
       FileChunkProto part = request.getSnapshotChunk().getFileChunks(0);
       assertThat(request.getSnapshotChunk().getRequestIndex()).isEqualTo(index++);
       assertThat(part.getOffset()).isEqualTo(offset);
-      int window = offset - RaftSettings.SNAPSHOT_WINDOW * BYTES;
+      int window = offset - RaftSettings.SNAPSHOT_WINDOW_CHUNKS * BYTES;
       inFlight.removeIf(each -> each.getOffset() < window);
       inFlight.add(part);
       for (FileChunkProto each : inFlight) {
@@ -176,7 +176,8 @@ class SnapshotTransferTest {
     chunks.of(file(1_000)).forEach(sent::add);
 
     assertThat(sent.stream().map(each -> data(each).substring(0, BYTES)).distinct())
-        .hasSizeLessThanOrEqualTo(RaftSettings.SNAPSHOT_WINDOW + ChunkRate.MAX_PER_REQUEST + 1);
+        .hasSizeLessThanOrEqualTo(
+            RaftSettings.SNAPSHOT_WINDOW_CHUNKS + ChunkRate.MAX_PER_REQUEST + 1);
   }
 
   @Test
