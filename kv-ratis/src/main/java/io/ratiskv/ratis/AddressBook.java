@@ -81,9 +81,12 @@ public final class AddressBook {
   public static AddressBook of(Peer self, List<Peer> configured, List<List<Peer>> stored) {
     for (List<Peer> members : stored) {
       for (Peer own : members) {
-        if (own.id().equals(self.id())
-            && !(isSame(own.raft(), self.raft()) && isSame(own.client(), self.client()))) {
-          AddressBook moved = new AddressBook(self, configured, stored, own, true);
+        if (!own.id().equals(self.id()) || own.equals(self)) {
+          continue;
+        }
+        AddressBook moved = new AddressBook(self, configured, stored, own, true);
+        // A cloned host often resolves its old name to itself, so only the others show the move.
+        if (!isAtSamePlace(own, self) || moved.areOthersElsewhere(members)) {
           return moved.checkMove(own, members)
               ? moved
               : new AddressBook(self, configured, stored, own, false);
@@ -93,12 +96,31 @@ public final class AddressBook {
     return new AddressBook(self, configured, stored, null, false);
   }
 
+  /** Returns whether the setting gives each other member a peer address that is certainly new. */
+  private boolean areOthersElsewhere(List<Peer> members) {
+    Map<String, Peer> settings = settings(members);
+    for (Peer member : others(members)) {
+      Peer setting = settings.get(member.id());
+      if (setting == null
+          || isSame(member.raft(), setting.raft())
+          || !resolves(member.raft())
+          || !resolves(setting.raft())) {
+        return false;
+      }
+    }
+    return members.size() > 1;
+  }
+
+  private List<Peer> others(List<Peer> members) {
+    return members.stream().filter(member -> !member.id().equals(self.id())).toList();
+  }
+
   /** Returns whether the other members have new addresses too. */
   private boolean checkMove(Peer own, List<Peer> members) {
     boolean keepsPeerPort = isSame(own.raft(), self.raft());
     Function<Peer, String> address = keepsPeerPort ? Peer::client : Peer::raft;
     Map<String, Peer> settings = settings(members);
-    for (Peer member : members) {
+    for (Peer member : others(members)) {
       Peer setting = settings.get(member.id());
       if (setting != null && isSame(address.apply(member), address.apply(setting))) {
         return false;
@@ -129,6 +151,10 @@ public final class AddressBook {
                 + " member, but it lacks %s. Add the missing members. To make a smaller cluster"
                 + " from a copy, use 'kv offline fork-cluster'",
             self.id(), own.addresses(), String.join(", ", missing)));
+  }
+
+  private static boolean isAtSamePlace(Peer one, Peer other) {
+    return isSame(one.raft(), other.raft()) && isSame(one.client(), other.client());
   }
 
   private static boolean isSame(String one, String other) {

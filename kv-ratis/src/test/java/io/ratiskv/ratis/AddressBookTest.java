@@ -68,6 +68,14 @@ class AddressBookTest {
   }
 
   @Test
+  void aCopyIsRecognizedAlthoughItsHostResolvesItsOldNameToItself() {
+    List<Peer> stored = List.of(respelled(NEW.get(0)), OLD.get(1), OLD.get(2));
+
+    assertThat(first(NEW, stored).current(stable(stored))).containsExactlyInAnyOrderElementsOf(NEW);
+    assertThat(first(List.of(NEW.get(0), NEW.get(1), OLD.get(2)), stored).former()).isEmpty();
+  }
+
+  @Test
   void anOutdatedSettingIsAllowedWhileTheStoredNameDoesNotResolve() {
     // A malformed address fails to resolve without a query to a name server.
     List<Peer> stored = List.of(new Peer("n1", "[n1]:7001", "[n1]:7101"), OLD.get(1));
