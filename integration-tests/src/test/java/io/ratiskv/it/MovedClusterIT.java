@@ -7,7 +7,9 @@ import io.ratiskv.client.ClusterMembers;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.it.process.KvProcesses;
+import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
@@ -115,6 +117,27 @@ class MovedClusterIT extends RejoiningServers {
 
     assertThatThrownBy(() -> open(moved, List.of(moved, members.get(1), members.get(2)), copy))
         .hasMessageContaining("which still runs at " + members.get(0).client());
+  }
+
+  @Test
+  void aServerWhoseClusterOnlySeemsToHaveMovedLearnsTheAddressOfANewMember() throws IOException {
+    startCluster(3);
+    Member first = members.get(0);
+    kill(first);
+    assertThat(ids()).as("the others have a leader").hasSize(3);
+    List<Member> aliases = members.stream().map(each -> member(each.id())).toList();
+    KvServer server =
+        start(
+            ServerConfig.builder(config(first).build().cluster(), "n1", aliases, data(first))
+                .listenClient(first.client())
+                .listenPeer(first.raft())
+                .build());
+    Eventually.until("n1 has caught up", () -> server.status().now().getReady());
+
+    Member added = add("n4");
+
+    Eventually.until("n1 knows n4", () -> server.status().raft().endpoints().containsKey("n4"));
+    assertThat(server.status().raft().endpoints()).containsEntry("n4", added.client().toString());
   }
 
   private void listenAt(List<Member> servers) throws IOException {

@@ -24,6 +24,10 @@ import org.slf4j.LoggerFactory;
  * it would accept every call. The {@code servers} setting then replaces the stored addresses, until
  * the next membership change stores the new ones.
  *
+ * <p>A member that is added after this server has caught up cannot belong to an original, so it
+ * keeps its stored addresses. That matters if the cluster only seems to have moved, for example
+ * because the stored names did not resolve at the start.
+ *
  * <p>A joining server cannot know whether its cluster has moved. Until it is added, it follows its
  * setting whenever a configuration has none of the configured addresses.
  *
@@ -49,6 +53,9 @@ public final class AddressBook {
   private final boolean hasClusterMoved;
   private volatile boolean wasAdded;
   private volatile @Nullable Result last;
+
+  /** The ids that may have addresses from before the move; null until the server has caught up. */
+  private volatile @Nullable List<String> earlierIds;
 
   /** The addresses for one configuration, which is immutable. */
   private record Result(RaftConfiguration of, List<Peer> current, Map<String, Peer> all) {}
@@ -189,6 +196,22 @@ public final class AddressBook {
     return stored.stream().flatMap(members -> replace(members).stream()).toList();
   }
 
+  /**
+   * Notes that this server has applied an entry of its current leader, so that no configuration
+   * from before a move can still arrive. Only the first call counts. Call it from one thread.
+   *
+   * @param inForce the last committed configuration, and all later ones
+   */
+  public void caughtUp(List<RaftConfiguration> inForce) {
+    if (earlierIds == null) {
+      earlierIds =
+          inForce.stream()
+              .flatMap(each -> peers(each.getAllPeers()).stream())
+              .map(Peer::id)
+              .toList();
+    }
+  }
+
   /** Returns the members, without those that a change is removing. */
   public List<Peer> current(RaftConfiguration configuration) {
     return result(configuration).current();
@@ -246,12 +269,18 @@ public final class AddressBook {
     // A leader whose setting spells the new addresses differently may have added a member.
     boolean isAfterMove = former != null && listsSelf(members) && !members.contains(former);
     Map<String, Peer> settings = settings(members);
+    members.stream().filter(this::wasAddedLater).forEach(each -> settings.put(each.id(), each));
     return members.stream()
         .map(
             member ->
                 settings.getOrDefault(
                     member.id(), isAfterMove ? member : new Peer(member.id(), NOWHERE, NOWHERE)))
         .toList();
+  }
+
+  private boolean wasAddedLater(Peer member) {
+    List<String> earlier = earlierIds;
+    return earlier != null && !earlier.contains(member.id());
   }
 
   /** Returns whether any of the members has exactly its configured addresses. */

@@ -122,6 +122,18 @@ class AddressBookTest {
   }
 
   @Test
+  void membersThatAreAddedAfterTheServerHasCaughtUpKeepTheirAddresses() {
+    AddressBook addresses = first(NEW, OLD);
+    List<Peer> later = List.of(OLD.get(0), OLD.get(1), at("n3-2", 23), at("n4", 4));
+
+    addresses.caughtUp(List.of(stable(OLD)));
+    addresses.caughtUp(List.of(stable(later)));
+
+    assertThat(addresses.current(stable(later)))
+        .containsExactlyInAnyOrder(NEW.get(0), NEW.get(1), at("n3-2", 23), at("n4", 4));
+  }
+
+  @Test
   void aServerThatJoinsAMovedClusterFollowsItsSetting() {
     Peer self = at("n4", 14);
     AddressBook addresses = AddressBook.of(self, List.of(NEW.get(0), self), List.of());
