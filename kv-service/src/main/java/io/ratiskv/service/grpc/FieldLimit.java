@@ -34,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * <p>On an established Connect stream, the request gets a {@link Refusal}, and the stream's other
  * requests continue. Any other call ends with INVALID_ARGUMENT.
  *
+ * <p>A call with a single request starts as soon as that request arrives. gRPC would keep it,
+ * parsed and outside every quota, until the client half-closes.
+ *
  * <p>gRPC hides the message of an exception that a marshaller throws. So the marshaller of {@link
  * #on} returns a marker instead of the request, and this interceptor responds to it. The
  * interceptor must run first: the others then see only generated methods and parsed requests.
@@ -173,6 +176,13 @@ final class FieldLimit implements ServerInterceptor {
       }
     }
 
+    private synchronized void fail(Status status) {
+      if (!isClosed) {
+        close(status, new Metadata());
+        isRejected = true;
+      }
+    }
+
     /** Rejects a request. Returns whether the call continues. */
     @SuppressWarnings("unchecked") // Only a request of the Connect method has a subject.
     private synchronized boolean reject(Refusal.@Nullable Builder subject) {
@@ -181,8 +191,7 @@ final class FieldLimit implements ServerInterceptor {
       }
       // The first response of a stream must be its Welcome.
       if (subject == null || !hasResponded) {
-        close(Status.INVALID_ARGUMENT.withDescription(PROBLEM), new Metadata());
-        isRejected = true;
+        fail(Status.INVALID_ARGUMENT.withDescription(PROBLEM));
         return false;
       }
       subject
@@ -199,6 +208,8 @@ final class FieldLimit implements ServerInterceptor {
       /** The number of messages that the service has requested, and that were rejected instead. */
       private int owed;
 
+      private boolean isHalfClosed;
+
       Requests(ServerCall.Listener<Q> service) {
         super(service);
       }
@@ -208,8 +219,15 @@ final class FieldLimit implements ServerInterceptor {
         if (isRejected) {
           return;
         }
-        if (!(request instanceof Excess excess)) {
+        if (isHalfClosed) {
+          fail(
+              Status.INTERNAL.withDescription(
+                  "this call must have exactly one request, got a second"));
+        } else if (!(request instanceof Excess excess)) {
           super.onMessage(request);
+          if (generated.getType().clientSendsOneMessage()) {
+            onHalfClose();
+          }
         } else if (reject(excess.subject())) {
           owed++;
           requestOwed();
@@ -233,7 +251,8 @@ final class FieldLimit implements ServerInterceptor {
 
       @Override
       public void onHalfClose() {
-        if (!isRejected) {
+        if (!isRejected && !isHalfClosed) {
+          isHalfClosed = true;
           super.onHalfClose();
         }
       }

@@ -17,6 +17,8 @@ import io.ratiskv.protocol.v1.KvGrpc;
 import io.ratiskv.protocol.v1.OpenSession;
 import io.ratiskv.protocol.v1.Read;
 import io.ratiskv.protocol.v1.Refusal;
+import io.ratiskv.protocol.v1.ScanReply;
+import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.WatchRequest;
 import java.io.IOException;
@@ -35,6 +37,7 @@ import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor.MethodType;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
@@ -215,6 +218,30 @@ class FieldLimitTest {
     responses.onNext(ServerMessage.getDefaultInstance());
   }
 
+  @Test
+  void aSingleRequestReachesTheServiceWithoutAHalfCloseAndASecondFailsTheCall() throws Exception {
+    // As a stream, the call sends each message at once.
+    var method = KvGrpc.getScanMethod().toBuilder().setType(MethodType.BIDI_STREAMING).build();
+    ClientCall<ScanRequest, ScanReply> call = channel.newCall(method, CallOptions.DEFAULT);
+    CompletableFuture<Status> end = new CompletableFuture<>();
+    call.start(
+        new ClientCall.Listener<>() {
+          @Override
+          public void onClose(Status status, Metadata trailers) {
+            end.complete(status);
+          }
+        },
+        new Metadata());
+    ScanRequest request = ScanRequest.newBuilder().setFrom(KEY).build();
+
+    call.sendMessage(request);
+    assertThat(SERVICE.scans.poll(30, SECONDS)).isEqualTo(request);
+
+    call.sendMessage(request);
+    assertThat(end.get(30, SECONDS).getDescription()).contains("exactly one request");
+    assertThat(SERVICE.scans).isEmpty();
+  }
+
   private static ClientMessage.Builder reading(Read.Builder read) {
     return ClientMessage.newBuilder().setRead(read);
   }
@@ -280,7 +307,13 @@ class FieldLimitTest {
   private static final class Service extends KvGrpc.KvImplBase {
     final BlockingQueue<ClientMessage> received = new LinkedBlockingQueue<>();
     final BlockingQueue<StreamObserver<ServerMessage>> cancelled = new LinkedBlockingQueue<>();
+    final BlockingQueue<ScanRequest> scans = new LinkedBlockingQueue<>();
     volatile ServerCallStreamObserver<ServerMessage> latest;
+
+    @Override
+    public void scan(ScanRequest request, StreamObserver<ScanReply> out) {
+      scans.add(request);
+    }
 
     @Override
     public StreamObserver<ClientMessage> connect(StreamObserver<ServerMessage> out) {
