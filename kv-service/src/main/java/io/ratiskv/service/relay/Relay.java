@@ -154,7 +154,7 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
       }
       // A new call does not wait for the backoff after an earlier connection failure.
       channel.resetConnectBackoff();
-      return channel.newCall(method, options);
+      return EncodingCall.on(channel, method, options);
     }
 
     /** Shuts the channel down gracefully. Calls continue unless their client has disconnected. */
