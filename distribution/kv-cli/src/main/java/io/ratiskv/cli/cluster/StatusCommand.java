@@ -47,8 +47,8 @@ import picocli.CommandLine.Option;
       "",
       "COMMIT, APPLIED and SNAPSHOT are log indices. DUPLICATES counts retried batches that were"
           + " deduplicated. DIGEST is a hash of the applied state; it is equal on all servers at"
-          + " the"
-          + " same index."
+          + " the same index. During writes, that index can differ from APPLIED, so only the line"
+          + " 'DIGESTS DIFFER' reports different data."
     },
     footer = {
       "",
