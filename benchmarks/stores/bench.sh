@@ -14,13 +14,15 @@ EXTRA=${EXTRA:-} # more options for the driver, e.g. "--value 4096 --dist zipfia
 JAVA=${JAVA_HOME:+$JAVA_HOME/bin/}java
 
 classpath() {
+  local extra=${OURS_CP:+:$OURS_CP}
   case $1 in
     etcd*) module=peers/etcd ;;
     zookeeper*) module=peers/zookeeper ;;
     jgroups*) module=peers/jgroups ;;
+    ratis*) module=peers/ratis extra= ;; # Ratis would load the service providers in our jars.
     *) module=core ;;
   esac
-  printf '%s' "$here/core/target/classes:$here/$module/target/classes:$here/$module/target/lib/*${OURS_CP:+:$OURS_CP}"
+  printf '%s' "$here/core/target/classes:$here/$module/target/classes:$here/$module/target/lib/*$extra"
 }
 
 # Servers that outlive a driver that was killed: ended by the pids that it wrote down.

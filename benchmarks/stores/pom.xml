@@ -13,6 +13,7 @@
     <module>peers/etcd</module>
     <module>peers/zookeeper</module>
     <module>peers/jgroups</module>
+    <module>peers/ratis</module>
   </modules>
 
   <properties>

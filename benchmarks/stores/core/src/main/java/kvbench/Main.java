@@ -36,6 +36,7 @@ public final class Main {
           "etcd-serializable", "kvbench.etcd.EtcdCluster",
           "zookeeper", "kvbench.zookeeper.ZooKeeperCluster",
           "jgroups", "kvbench.jgroups.JGroupsCluster",
+          "ratis", "kvbench.ratis.RatisCluster",
           "ours", "kvbench.CommandCluster");
 
   private final Map<String, String> options;

@@ -1,0 +1,5 @@
+/** Plain Apache Ratis: a map as the state machine, called through {@code RaftClient}. */
+@NullMarked
+package kvbench.ratis;
+
+import org.jspecify.annotations.NullMarked;
