@@ -45,12 +45,12 @@ public final class RaftSettings {
   public static final int SNAPSHOT_WINDOW = 56;
 
   /**
-   * The maximum chunks in those requests: 3.25 MiB, or 1.75 MiB with a heap below 256 MiB. Only a
-   * fast link gets several chunks in a request. More would need a longer timeout, and Ratis keeps
-   * each request on the heap for that long.
+   * The maximum chunks in those requests: 3.5 MiB, or half of that with a small heap. Only a fast
+   * link gets several chunks in a request. The timeout of a request grows with this window, and
+   * Ratis keeps each request on the heap for that long, although without its data.
    */
   public static final int SNAPSHOT_WINDOW_CHUNKS =
-      MemoryShare.HEAP_BYTES < (256L << 20) ? SNAPSHOT_WINDOW : 104;
+      SNAPSHOT_WINDOW * (MemoryShare.HEAP_BYTES < (768L << 20) ? 1 : 2);
 
   /** The most entries in a message. A follower allows 4 KiB for each until it is applied. */
   private static final int MAX_MESSAGE_ENTRIES = (int) (WINDOW_BYTES / (4 << 10));
@@ -166,11 +166,11 @@ public final class RaftSettings {
     RaftServerConfigKeys.Log.Appender.setSnapshotChunkSizeMax(
         properties, SizeInBytes.valueOf(SNAPSHOT_CHUNK_BYTES));
     // A chunk times out after the product of these two. It waits behind a full window, which takes
-    // half that time on the slowest supported link, or nine tenths if the link was fast until now.
+    // half that time on the slowest supported link, even if the link was fast until now.
+    long requestBytes = (long) SNAPSHOT_CHUNK_BYTES * SNAPSHOT_WINDOW_CHUNKS / SNAPSHOT_WINDOW;
     GrpcConfigKeys.Server.setInstallSnapshotRequestElementLimit(properties, SNAPSHOT_WINDOW + 1);
     GrpcConfigKeys.Server.setInstallSnapshotRequestTimeout(
-        properties,
-        time(Duration.ofSeconds(2L * SNAPSHOT_CHUNK_BYTES).dividedBy(MIN_BYTES_PER_SECOND)));
+        properties, time(Duration.ofSeconds(2 * requestBytes).dividedBy(MIN_BYTES_PER_SECOND)));
   }
 
   private static void bounds(RaftProperties properties) {

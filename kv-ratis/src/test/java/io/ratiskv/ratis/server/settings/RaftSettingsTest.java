@@ -43,7 +43,7 @@ class RaftSettingsTest {
         .as("the timeout of a chunk behind a full window, with a margin")
         .isGreaterThan(chunkMillis * limit * 3 / 2)
         .as("the timeout behind the window of a link that was fast until now")
-        .isGreaterThan(chunkMillis * RaftSettings.SNAPSHOT_WINDOW_CHUNKS);
+        .isGreaterThan(chunkMillis * RaftSettings.SNAPSHOT_WINDOW_CHUNKS * 3 / 2);
     assertThat(chunkMillis)
         .as("chunks replace the heartbeats")
         .isLessThan(RaftServerConfigKeys.Rpc.timeoutMin(settings).toLong(TimeUnit.MILLISECONDS));
