@@ -23,6 +23,7 @@ class DeletedDirectoryTest {
     String members = member("n1");
     BlockingQueue<MemberFailure> failures = new LinkedBlockingQueue<>();
     try (KvMember member = KvMember.builder("n1", members, data).onFailure(failures::add).start()) {
+      assertThat(member.awaitRunning(Duration.ofSeconds(60))).as(member::status).isTrue();
       member.client().put("key", "value");
 
       Path moved = Files.move(data, directory.resolve("moved"));
@@ -45,8 +46,8 @@ class DeletedDirectoryTest {
     try (KvMember first = KvMember.builder("n1", members, directory.resolve("n1")).start();
         KvMember second = KvMember.builder("n2", members, directory.resolve("n2")).start();
         KvMember third = KvMember.builder("n3", members, data).onFailure(failures::add).start()) {
-      first.client().put("key", "value");
       assertThat(third.awaitRunning(Duration.ofSeconds(60))).isTrue();
+      first.client().put("key", "value");
 
       Files.move(data, directory.resolve("moved"));
       assertThat(failures.poll(60, SECONDS)).asString().contains("was deleted or moved");
