@@ -92,6 +92,8 @@ class Rejoins:
         members = self.call_etcd(leader, "cluster/member/list")["members"]
         member = next(each for each in members if each["name"] == f"n{lost}")
         self.call_etcd(leader, "cluster/member/remove", ID=member["ID"])
+        # etcd can silently drop a change that directly follows another. A write, here of an absent key, separates them.
+        self.call_etcd(leader, "kv/deleterange", key="AA==")
         self.call_etcd(leader, "cluster/member/add", peerURLs=member["peerURLs"])
         etcd.start(lost)
 
