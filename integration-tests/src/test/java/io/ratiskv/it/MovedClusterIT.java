@@ -126,18 +126,21 @@ class MovedClusterIT extends RejoiningServers {
     kill(first);
     assertThat(ids()).as("the others have a leader").hasSize(3);
     List<Member> aliases = members.stream().map(each -> member(each.id())).toList();
+    Member added = add("n4");
+
     KvServer server =
         start(
             ServerConfig.builder(config(first).build().cluster(), "n1", aliases, data(first))
                 .listenClient(first.client())
                 .listenPeer(first.raft())
                 .build());
-    Eventually.until("n1 has caught up", () -> server.status().now().getReady());
 
-    Member added = add("n4");
-
-    Eventually.until("n1 knows n4", () -> server.status().raft().endpoints().containsKey("n4"));
-    assertThat(server.status().raft().endpoints()).containsEntry("n4", added.client().toString());
+    for (Member other : List.of(members.get(1), added)) {
+      Eventually.until(
+          "n1 has the stored address of " + other.id(),
+          () ->
+              other.client().toString().equals(server.status().raft().endpoints().get(other.id())));
+    }
   }
 
   private void listenAt(List<Member> servers) throws IOException {

@@ -1,7 +1,5 @@
 package io.ratiskv.ratis;
 
-import io.ratiskv.protocol.HostNames;
-import java.net.UnknownHostException;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -24,9 +22,9 @@ import org.slf4j.LoggerFactory;
  * it would accept every call. The {@code servers} setting then replaces the stored addresses, until
  * the next membership change stores the new ones.
  *
- * <p>A member that is added after this server has caught up cannot belong to an original, so it
- * keeps its stored addresses. That matters if the cluster only seems to have moved, for example
- * because the stored names did not resolve at the start.
+ * <p>A cluster may only seem to have moved, for example because the stored names did not resolve at
+ * the start. The stored addresses apply again once a peer has {@linkplain #reachedAt reached} this
+ * server at its stored one.
  *
  * <p>A joining server cannot know whether its cluster has moved. Until it is added, it follows its
  * setting whenever a configuration has none of the configured addresses.
@@ -36,7 +34,7 @@ import org.slf4j.LoggerFactory;
 public final class AddressBook {
   /** Always uses the stored addresses. For a server that has no {@code servers} setting. */
   public static final AddressBook STORED =
-      new AddressBook(new Peer("", "", ""), List.of(), List.of(), null, false);
+      new AddressBook(new Peer("", "", ""), List.of(), List.of(), null, null);
 
   /** Stands in for an address that only the setting could supply. Nothing listens on port 0. */
   private static final String NOWHERE = "127.0.0.1:0";
@@ -50,27 +48,50 @@ public final class AddressBook {
   /** This server's stored addresses, if they are not the configured ones. */
   private final @Nullable Peer former;
 
-  private final boolean hasClusterMoved;
+  /** Null unless the whole cluster has new addresses. */
+  private volatile @Nullable Move move;
+
   private volatile boolean wasAdded;
   private volatile @Nullable Result last;
 
-  /** The ids that may have addresses from before the move; null until the server has caught up. */
-  private volatile @Nullable List<String> earlierIds;
+  /**
+   * What the start revealed about a cluster's move.
+   *
+   * @param isResolved whether this server's old and new peer addresses both resolved
+   * @param refutedAt the stored peer address, unless a call there would leave it open where the
+   *     stored client address leads
+   */
+  private record Move(boolean isResolved, Optional<String> refutedAt) {
+    static Move of(Peer former, Peer self, AddressLookups names) {
+      boolean isRefutable =
+          names.isSame(former.client(), self.client())
+              || (!names.isSame(former.raft(), self.raft())
+                  && host(former.raft()).equals(host(former.client())));
+      return new Move(
+          names.bothResolve(former.raft(), self.raft()),
+          isRefutable ? Optional.of(former.raft()) : Optional.empty());
+    }
+
+    private static String host(String address) {
+      return address.substring(0, Math.max(address.lastIndexOf(':'), 0));
+    }
+  }
 
   /** The addresses for one configuration, which is immutable. */
-  private record Result(RaftConfiguration of, List<Peer> current, Map<String, Peer> all) {}
+  private record Result(
+      RaftConfiguration of, boolean hasMoved, List<Peer> current, Map<String, Peer> all) {}
 
   private AddressBook(
       Peer self,
       List<Peer> configured,
       List<List<Peer>> stored,
       @Nullable Peer former,
-      boolean hasClusterMoved) {
+      @Nullable Move move) {
     this.self = self;
     this.configured = configured;
     this.stored = stored;
     this.former = former;
-    this.hasClusterMoved = hasClusterMoved;
+    this.move = move;
     this.wasAdded = stored.stream().anyMatch(this::listsSelf);
   }
 
@@ -86,32 +107,36 @@ public final class AddressBook {
    *     a member
    */
   public static AddressBook of(Peer self, List<Peer> configured, List<List<Peer>> stored) {
+    AddressLookups names = new AddressLookups();
     for (List<Peer> members : stored) {
       for (Peer own : members) {
         if (!own.id().equals(self.id()) || own.equals(self)) {
           continue;
         }
-        AddressBook moved = new AddressBook(self, configured, stored, own, true);
+        names.start(members);
+        names.start(configured);
+        AddressBook alone = new AddressBook(self, configured, stored, own, null);
+        boolean isAtSamePlace =
+            names.isSame(own.raft(), self.raft()) && names.isSame(own.client(), self.client());
         // A cloned host often resolves its old name to itself, so only the others show the move.
-        if (!isAtSamePlace(own, self) || moved.areOthersElsewhere(members)) {
-          return moved.checkMove(own, members)
-              ? moved
-              : new AddressBook(self, configured, stored, own, false);
+        if (!isAtSamePlace || alone.areOthersElsewhere(members, names)) {
+          return alone.checkMove(own, members, names)
+              ? new AddressBook(self, configured, stored, own, Move.of(own, self, names))
+              : alone;
         }
       }
     }
-    return new AddressBook(self, configured, stored, null, false);
+    return new AddressBook(self, configured, stored, null, null);
   }
 
   /** Returns whether the setting gives each other member a peer address that is certainly new. */
-  private boolean areOthersElsewhere(List<Peer> members) {
+  private boolean areOthersElsewhere(List<Peer> members, AddressLookups names) {
     Map<String, Peer> settings = settings(members);
     for (Peer member : others(members)) {
       Peer setting = settings.get(member.id());
       if (setting == null
-          || isSame(member.raft(), setting.raft())
-          || !resolves(member.raft())
-          || !resolves(setting.raft())) {
+          || names.isSame(member.raft(), setting.raft())
+          || !names.bothResolve(member.raft(), setting.raft())) {
         return false;
       }
     }
@@ -123,13 +148,13 @@ public final class AddressBook {
   }
 
   /** Returns whether the other members have new addresses too. */
-  private boolean checkMove(Peer own, List<Peer> members) {
-    boolean keepsPeerPort = isSame(own.raft(), self.raft());
+  private boolean checkMove(Peer own, List<Peer> members, AddressLookups names) {
+    boolean keepsPeerPort = names.isSame(own.raft(), self.raft());
     Function<Peer, String> address = keepsPeerPort ? Peer::client : Peer::raft;
     Map<String, Peer> settings = settings(members);
     for (Peer member : others(members)) {
       Peer setting = settings.get(member.id());
-      if (setting != null && isSame(address.apply(member), address.apply(setting))) {
+      if (setting != null && names.isSame(address.apply(member), address.apply(setting))) {
         return false;
       }
     }
@@ -149,7 +174,7 @@ public final class AddressBook {
       return true;
     }
     // A name that does not resolve may be another spelling, and an outdated setting is allowed.
-    if (keepsPeerPort || !resolves(own.raft()) || !resolves(self.raft())) {
+    if (keepsPeerPort || !names.bothResolve(own.raft(), self.raft())) {
       return false;
     }
     throw new IllegalArgumentException(
@@ -160,30 +185,9 @@ public final class AddressBook {
             self.id(), own.addresses(), String.join(", ", missing)));
   }
 
-  private static boolean isAtSamePlace(Peer one, Peer other) {
-    return isSame(one.raft(), other.raft()) && isSame(one.client(), other.client());
-  }
-
-  private static boolean isSame(String one, String other) {
-    try {
-      return one.equals(other)
-          || !Collections.disjoint(HostNames.addresses(one), HostNames.addresses(other));
-    } catch (UnknownHostException e) {
-      return false;
-    }
-  }
-
-  private static boolean resolves(String address) {
-    try {
-      return !HostNames.addresses(address).isEmpty();
-    } catch (UnknownHostException e) {
-      return false;
-    }
-  }
-
   /** Returns whether this server and all others in its setting have new addresses. */
   public boolean hasClusterMoved() {
-    return hasClusterMoved;
+    return move != null;
   }
 
   /** Returns this server's stored addresses, if it has new ones. */
@@ -197,18 +201,15 @@ public final class AddressBook {
   }
 
   /**
-   * Notes that this server has applied an entry of its current leader, so that no configuration
-   * from before a move can still arrive. Only the first call counts. Call it from one thread.
-   *
-   * @param inForce the last committed configuration, and all later ones
+   * Notes the peer address at which another server has called this one. If that is the address from
+   * before the move, there was no move: a copy's stored address leads to its original.
    */
-  public void caughtUp(List<RaftConfiguration> inForce) {
-    if (earlierIds == null) {
-      earlierIds =
-          inForce.stream()
-              .flatMap(each -> peers(each.getAllPeers()).stream())
-              .map(Peer::id)
-              .toList();
+  public void reachedAt(String address) {
+    Move assumed = move;
+    if (assumed != null && assumed.refutedAt().equals(Optional.of(address))) {
+      move = null;
+      LOG.info(
+          "{} is still reached at {}, so it uses the stored addresses again", self.id(), address);
     }
   }
 
@@ -230,7 +231,8 @@ public final class AddressBook {
   @SuppressWarnings("ReferenceEquality") // Ratis creates one object for each configuration.
   private Result result(RaftConfiguration configuration) {
     Result known = last;
-    if (known != null && known.of() == configuration) {
+    boolean hasMoved = hasClusterMoved();
+    if (known != null && known.of() == configuration && known.hasMoved() == hasMoved) {
       return known;
     }
     List<Peer> current = peers(configuration.getCurrentPeers());
@@ -238,17 +240,17 @@ public final class AddressBook {
     if (listsSelf(current) || listsSelf(previous)) {
       wasAdded = true;
     }
-    if (hasClusterMoved || !wasAdded) {
+    if (hasMoved || !wasAdded) {
       current = replace(current);
     }
     // During the first change after a move, only the new half has the new addresses.
-    if (hasClusterMoved || !listsSelf(previous)) {
+    if (hasMoved || !listsSelf(previous)) {
       previous = replace(previous);
     }
     Map<String, Peer> all = new HashMap<>();
     previous.forEach(member -> all.put(member.id(), member));
     current.forEach(member -> all.put(member.id(), member));
-    Result result = new Result(configuration, current, Map.copyOf(all));
+    Result result = new Result(configuration, hasMoved, current, Map.copyOf(all));
     last = result;
     return result;
   }
@@ -269,18 +271,26 @@ public final class AddressBook {
     // A leader whose setting spells the new addresses differently may have added a member.
     boolean isAfterMove = former != null && listsSelf(members) && !members.contains(former);
     Map<String, Peer> settings = settings(members);
-    members.stream().filter(this::wasAddedLater).forEach(each -> settings.put(each.id(), each));
     return members.stream()
         .map(
             member ->
                 settings.getOrDefault(
-                    member.id(), isAfterMove ? member : new Peer(member.id(), NOWHERE, NOWHERE)))
+                    member.id(),
+                    isAfterMove || mayBeOmitted(member)
+                        ? member
+                        : new Peer(member.id(), NOWHERE, NOWHERE)))
         .toList();
   }
 
-  private boolean wasAddedLater(Peer member) {
-    List<String> earlier = earlierIds;
-    return earlier != null && !earlier.contains(member.id());
+  /**
+   * Returns whether the setting may lack a member that this server has learned of since its start.
+   * As in {@link #checkMove}, it may if the move can be another spelling.
+   */
+  private boolean mayBeOmitted(Peer member) {
+    Move assumed = move;
+    return assumed != null
+        && !assumed.isResolved()
+        && stored.stream().noneMatch(members -> members.contains(member));
   }
 
   /** Returns whether any of the members has exactly its configured addresses. */

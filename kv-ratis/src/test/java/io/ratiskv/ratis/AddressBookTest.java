@@ -91,7 +91,10 @@ class AddressBookTest {
             .map(each -> new Peer(each.id(), each.client().replace(":7", ":8"), each.raft()))
             .toList();
 
-    assertThat(first(setting, OLD).hasClusterMoved()).isTrue();
+    AddressBook addresses = first(setting, OLD);
+    addresses.reachedAt(OLD.get(0).raft());
+
+    assertThat(addresses.hasClusterMoved()).isTrue();
     assertThat(first(setting.subList(0, 2), OLD).hasClusterMoved()).isFalse();
   }
 
@@ -122,15 +125,38 @@ class AddressBookTest {
   }
 
   @Test
-  void membersThatAreAddedAfterTheServerHasCaughtUpKeepTheirAddresses() {
+  void theStoredAddressesApplyAgainOnceAPeerReachesTheServerAtItsOwn() {
     AddressBook addresses = first(NEW, OLD);
-    List<Peer> later = List.of(OLD.get(0), OLD.get(1), at("n3-2", 23), at("n4", 4));
+    RaftConfiguration members = stable(OLD);
 
-    addresses.caughtUp(List.of(stable(OLD)));
-    addresses.caughtUp(List.of(stable(later)));
+    addresses.reachedAt(NEW.get(0).raft());
+    addresses.reachedAt(respelled(NEW.get(0)).raft());
+    addresses.reachedAt(OLD.get(1).raft());
+    assertThat(addresses.current(members)).containsExactlyInAnyOrderElementsOf(NEW);
 
-    assertThat(addresses.current(stable(later)))
-        .containsExactlyInAnyOrder(NEW.get(0), NEW.get(1), at("n3-2", 23), at("n4", 4));
+    addresses.reachedAt(OLD.get(0).raft());
+    assertThat(addresses.current(members)).containsExactlyInAnyOrderElementsOf(OLD);
+  }
+
+  @Test
+  void aCopyThatKeepsItsPeerNamesDoesNotReturnToTheOriginalsClientAddresses() {
+    for (String name : List.of("localhost:7111", "[unresolved]:7111")) {
+      List<Peer> stored = List.of(new Peer("n1", OLD.get(0).client(), name), OLD.get(1));
+      AddressBook addresses = first(NEW, stored);
+
+      addresses.reachedAt(name);
+
+      assertThat(addresses.current(stable(stored))).isSubsetOf(NEW).hasSize(2);
+    }
+  }
+
+  @Test
+  void aServerWhoseStoredNameDidNotResolveReachesALaterMember() {
+    List<Peer> stored = List.of(new Peer("n1", "[n1]:7001", "[n1]:7101"), OLD.get(1));
+    List<Peer> grown = List.of(stored.get(0), stored.get(1), at("n4", 4));
+
+    assertThat(first(NEW, stored).current(stable(grown)))
+        .containsExactlyInAnyOrder(NEW.get(0), NEW.get(1), at("n4", 4));
   }
 
   @Test

@@ -116,11 +116,12 @@ public final class RatisServer implements Closeable {
             // The default, FORMAT, fails if the directory already exists.
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();
+    if (directory.incarnation().status() != Incarnation.Status.JOINED) {
+      ports.links.addresses.prefer(server, config.members().stream().map(Peer::raftPeer).toList());
+    }
     if (addresses.hasClusterMoved()) {
       // Ratis keeps the first address that it gets for an id, and is about to read the stored ones.
       server.getServerRpc().addRaftPeers(addresses.atStart().stream().map(Peer::raftPeer).toList());
-    } else if (directory.incarnation().status() != Incarnation.Status.JOINED) {
-      ports.links.addresses.prefer(server, config.members().stream().map(Peer::raftPeer).toList());
     }
   }
 

@@ -1,6 +1,8 @@
 package io.ratiskv.ratis.server.replication;
 
+import io.ratiskv.ratis.AddressBook;
 import java.io.IOException;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.ReadIndexReplyProto;
@@ -22,8 +24,9 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
  * receiver responds without entering Ratis: it takes no lock and waits for no disk.
  *
  * @param server the receiving server
+ * @param addresses told at which address each ping has reached that server
  */
-public record PeerPing(RaftServer server) implements ServerInterceptor {
+public record PeerPing(RaftServer server, AddressBook addresses) implements ServerInterceptor {
   /** Pings a peer without blocking. The future tells whether the peer responded. */
   static CompletableFuture<Boolean> send(RaftServer server, RaftPeerId peer) {
     ReadIndexRequestProto ping =
@@ -53,16 +56,20 @@ public record PeerPing(RaftServer server) implements ServerInterceptor {
     if (!call.getMethodDescriptor().equals(RaftServerProtocolServiceGrpc.getReadIndexMethod())) {
       return next.startCall(call, headers);
     }
+    String address = Objects.requireNonNullElse(call.getAuthority(), "");
     @SuppressWarnings("unchecked") // These are the types of that method.
     ServerCallHandler<Q, A> ping =
         (ServerCallHandler<Q, A>)
-            ServerCalls.<ReadIndexRequestProto, ReadIndexReplyProto>asyncUnaryCall(this::respond);
+            ServerCalls.<ReadIndexRequestProto, ReadIndexReplyProto>asyncUnaryCall(
+                (request, out) -> respond(request, address, out));
     return ping.startCall(call, headers);
   }
 
-  private void respond(ReadIndexRequestProto ping, StreamObserver<ReadIndexReplyProto> out) {
+  private void respond(
+      ReadIndexRequestProto ping, String address, StreamObserver<ReadIndexReplyProto> out) {
     RaftPeerId self = server.getId();
     if (ping.getServerRequest().getReplyId().equals(self.toByteString())) {
+      addresses.reachedAt(address);
       out.onNext(ReadIndexReplyProto.getDefaultInstance());
       out.onCompleted();
     } else {

@@ -145,7 +145,7 @@ public final class RaftPorts implements GrpcServices.Customizer {
     return isPeerPort
         ? builder
             .intercept(new PeerInterceptor(raft, gate, addresses, leaderProgress, lostEntries))
-            .intercept(new PeerPing(raft))
+            .intercept(new PeerPing(raft, addresses))
         : builder.intercept(
             new AdminInterceptor(port, raft, new ToolCalls(raft, () -> tools).bindService()));
   }
