@@ -58,15 +58,16 @@ public final class AddressBook {
    * What the start revealed about a cluster's move.
    *
    * @param isResolved whether this server's old and new peer addresses both resolved
-   * @param refutedAt the stored peer address, unless a call there would leave it open where the
-   *     stored client address leads
+   * @param refutedAt the stored peer address, unless the client address shows the move by itself
    */
   private record Move(boolean isResolved, Optional<String> refutedAt) {
     static Move of(Peer former, Peer self, AddressLookups names) {
+      boolean hasOwnClientHost =
+          !host(former.client()).equals(host(former.raft()))
+              && names.bothResolve(former.client(), self.client());
       boolean isRefutable =
           names.isSame(former.client(), self.client())
-              || (!names.isSame(former.raft(), self.raft())
-                  && host(former.raft()).equals(host(former.client())));
+              || (!names.isSame(former.raft(), self.raft()) && !hasOwnClientHost);
       return new Move(
           names.bothResolve(former.raft(), self.raft()),
           isRefutable ? Optional.of(former.raft()) : Optional.empty());

@@ -151,6 +151,16 @@ class AddressBookTest {
   }
 
   @Test
+  void aServerWithTwoNamesThatDidNotResolveReturnsToThemToo() {
+    List<Peer> stored = List.of(new Peer("n1", "[front]:7001", "[back]:7101"), OLD.get(1));
+    AddressBook addresses = first(NEW, stored);
+
+    addresses.reachedAt("[back]:7101");
+
+    assertThat(addresses.current(stable(stored))).containsExactlyInAnyOrderElementsOf(stored);
+  }
+
+  @Test
   void aServerWhoseStoredNameDidNotResolveReachesALaterMember() {
     List<Peer> stored = List.of(new Peer("n1", "[n1]:7001", "[n1]:7101"), OLD.get(1));
     List<Peer> grown = List.of(stored.get(0), stored.get(1), at("n4", 4));
