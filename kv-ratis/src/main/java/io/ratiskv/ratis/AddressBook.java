@@ -22,9 +22,7 @@ import org.slf4j.LoggerFactory;
  * it would accept every call. The {@code servers} setting then replaces the stored addresses, until
  * the next membership change stores the new ones.
  *
- * <p>A cluster may only seem to have moved, for example because the stored names did not resolve at
- * the start. The stored addresses apply again once a peer has {@linkplain #reachedAt reached} this
- * server at its stored one.
+ * <p>The stored addresses apply again if the {@link AssumedMove} turns out to be none.
  *
  * <p>A joining server cannot know whether its cluster has moved. Until it is added, it follows its
  * setting whenever a configuration has none of the configured addresses.
@@ -48,35 +46,11 @@ public final class AddressBook {
   /** This server's stored addresses, if they are not the configured ones. */
   private final @Nullable Peer former;
 
-  /** Null unless the whole cluster has new addresses. */
-  private volatile @Nullable Move move;
+  /** Null unless the whole cluster had new addresses at the start. */
+  private final @Nullable AssumedMove move;
 
   private volatile boolean wasAdded;
   private volatile @Nullable Result last;
-
-  /**
-   * What the start revealed about a cluster's move.
-   *
-   * @param isResolved whether this server's old and new peer addresses both resolved
-   * @param refutedAt the stored peer address, unless the client address shows the move by itself
-   */
-  private record Move(boolean isResolved, Optional<String> refutedAt) {
-    static Move of(Peer former, Peer self, AddressLookups names) {
-      boolean hasOwnClientHost =
-          !host(former.client()).equals(host(former.raft()))
-              && names.bothResolve(former.client(), self.client());
-      boolean isRefutable =
-          names.isSame(former.client(), self.client())
-              || (!names.isSame(former.raft(), self.raft()) && !hasOwnClientHost);
-      return new Move(
-          names.bothResolve(former.raft(), self.raft()),
-          isRefutable ? Optional.of(former.raft()) : Optional.empty());
-    }
-
-    private static String host(String address) {
-      return address.substring(0, Math.max(address.lastIndexOf(':'), 0));
-    }
-  }
 
   /** The addresses for one configuration, which is immutable. */
   private record Result(
@@ -87,7 +61,7 @@ public final class AddressBook {
       List<Peer> configured,
       List<List<Peer>> stored,
       @Nullable Peer former,
-      @Nullable Move move) {
+      @Nullable AssumedMove move) {
     this.self = self;
     this.configured = configured;
     this.stored = stored;
@@ -122,7 +96,7 @@ public final class AddressBook {
         // A cloned host often resolves its old name to itself, so only the others show the move.
         if (!isAtSamePlace || alone.areOthersElsewhere(members, names)) {
           return alone.checkMove(own, members, names)
-              ? new AddressBook(self, configured, stored, own, Move.of(own, self, names))
+              ? new AddressBook(self, configured, stored, own, new AssumedMove(own, self, names))
               : alone;
         }
       }
@@ -188,7 +162,7 @@ public final class AddressBook {
 
   /** Returns whether this server and all others in its setting have new addresses. */
   public boolean hasClusterMoved() {
-    return move != null;
+    return move != null && move.holds();
   }
 
   /** Returns this server's stored addresses, if it has new ones. */
@@ -201,16 +175,10 @@ public final class AddressBook {
     return stored.stream().flatMap(members -> replace(members).stream()).toList();
   }
 
-  /**
-   * Notes the peer address at which another server has called this one. If that is the address from
-   * before the move, there was no move: a copy's stored address leads to its original.
-   */
+  /** Notes the peer address at which another server has called this one. */
   public void reachedAt(String address) {
-    Move assumed = move;
-    if (assumed != null && assumed.refutedAt().equals(Optional.of(address))) {
-      move = null;
-      LOG.info(
-          "{} is still reached at {}, so it uses the stored addresses again", self.id(), address);
+    if (move != null) {
+      move.reachedAt(address);
     }
   }
 
@@ -272,26 +240,26 @@ public final class AddressBook {
     // A leader whose setting spells the new addresses differently may have added a member.
     boolean isAfterMove = former != null && listsSelf(members) && !members.contains(former);
     Map<String, Peer> settings = settings(members);
+    members.stream().filter(this::mayBeOmitted).forEach(each -> settings.put(each.id(), each));
     return members.stream()
         .map(
             member ->
                 settings.getOrDefault(
-                    member.id(),
-                    isAfterMove || mayBeOmitted(member)
-                        ? member
-                        : new Peer(member.id(), NOWHERE, NOWHERE)))
+                    member.id(), isAfterMove ? member : new Peer(member.id(), NOWHERE, NOWHERE)))
         .toList();
   }
 
   /**
-   * Returns whether the setting may lack a member that this server has learned of since its start.
-   * As in {@link #checkMove}, it may if the move can be another spelling.
+   * Returns whether a member keeps an address that this server has learned since its start. As in
+   * {@link #checkMove}, the setting may be outdated if the move can be another spelling.
    */
   private boolean mayBeOmitted(Peer member) {
-    Move assumed = move;
-    return assumed != null
-        && !assumed.isResolved()
-        && stored.stream().noneMatch(members -> members.contains(member));
+    return move != null
+        && !move.isResolved()
+        && configured.stream().noneMatch(each -> each.id().equals(member.id()))
+        && stored.stream()
+            .flatMap(List::stream)
+            .noneMatch(each -> each.raft().equals(member.raft()));
   }
 
   /** Returns whether any of the members has exactly its configured addresses. */

@@ -129,13 +129,32 @@ class AddressBookTest {
     AddressBook addresses = first(NEW, OLD);
     RaftConfiguration members = stable(OLD);
 
-    addresses.reachedAt(NEW.get(0).raft());
     addresses.reachedAt(respelled(NEW.get(0)).raft());
     addresses.reachedAt(OLD.get(1).raft());
     assertThat(addresses.current(members)).containsExactlyInAnyOrderElementsOf(NEW);
 
     addresses.reachedAt(OLD.get(0).raft());
     assertThat(addresses.current(members)).containsExactlyInAnyOrderElementsOf(OLD);
+  }
+
+  @Test
+  void aCopyThatItsOwnPeersReachIgnoresEarlierAndLaterCallsOfItsOriginal() {
+    AddressBook addresses = first(NEW, OLD);
+
+    addresses.reachedAt(OLD.get(0).raft());
+    addresses.reachedAt(NEW.get(0).raft());
+    addresses.reachedAt(OLD.get(0).raft());
+
+    assertThat(addresses.current(stable(OLD))).containsExactlyInAnyOrderElementsOf(NEW);
+  }
+
+  @Test
+  void aMemberThatRejoinsWhileNamesDoNotResolveKeepsItsAddressOnlyIfThatIsNew() {
+    Peer own = new Peer("n1", "[n1]:7001", "[n1]:7101");
+    AddressBook addresses = first(NEW, List.of(own, OLD.get(1), OLD.get(2)));
+
+    assertThat(addresses.current(stable(List.of(own, at("n2-2", 2), at("n3-2", 23)))))
+        .containsExactlyInAnyOrder(NEW.get(0), at("n2-2", 12), at("n3-2", 23));
   }
 
   @Test
@@ -155,6 +174,7 @@ class AddressBookTest {
     List<Peer> stored = List.of(new Peer("n1", "[front]:7001", "[back]:7101"), OLD.get(1));
     AddressBook addresses = first(NEW, stored);
 
+    addresses.reachedAt(NEW.get(0).raft());
     addresses.reachedAt("[back]:7101");
 
     assertThat(addresses.current(stable(stored))).containsExactlyInAnyOrderElementsOf(stored);
