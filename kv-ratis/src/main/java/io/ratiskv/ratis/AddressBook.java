@@ -52,6 +52,9 @@ public final class AddressBook {
   private volatile boolean wasAdded;
   private volatile @Nullable Result last;
 
+  /** The ids that may have addresses from before the move; null until the server has caught up. */
+  private volatile @Nullable List<String> earlierIds;
+
   /** The addresses for one configuration, which is immutable. */
   private record Result(
       RaftConfiguration of, boolean hasMoved, List<Peer> current, Map<String, Peer> all) {}
@@ -182,6 +185,22 @@ public final class AddressBook {
     }
   }
 
+  /**
+   * Notes that this server has applied an entry of its current leader, so that no configuration
+   * from before a move can still arrive. Only the first call counts. Call it from one thread.
+   *
+   * @param inForce the last committed configuration, and all later ones
+   */
+  public void caughtUp(List<RaftConfiguration> inForce) {
+    if (earlierIds == null) {
+      earlierIds =
+          inForce.stream()
+              .flatMap(each -> peers(each.getAllPeers()).stream())
+              .map(Peer::id)
+              .toList();
+    }
+  }
+
   /** Returns the members, without those that a change is removing. */
   public List<Peer> current(RaftConfiguration configuration) {
     return result(configuration).current();
@@ -240,26 +259,32 @@ public final class AddressBook {
     // A leader whose setting spells the new addresses differently may have added a member.
     boolean isAfterMove = former != null && listsSelf(members) && !members.contains(former);
     Map<String, Peer> settings = settings(members);
-    members.stream().filter(this::mayBeOmitted).forEach(each -> settings.put(each.id(), each));
+    for (Peer member : members) {
+      if (wasAddedLater(member)) {
+        settings.put(member.id(), member);
+      } else if (isAfterMove || mayBeOmitted(member)) {
+        settings.putIfAbsent(member.id(), member);
+      }
+    }
     return members.stream()
-        .map(
-            member ->
-                settings.getOrDefault(
-                    member.id(), isAfterMove ? member : new Peer(member.id(), NOWHERE, NOWHERE)))
+        .map(each -> settings.getOrDefault(each.id(), new Peer(each.id(), NOWHERE, NOWHERE)))
         .toList();
   }
 
+  /** Returns whether a member is too new to belong to an original. */
+  private boolean wasAddedLater(Peer member) {
+    List<String> earlier = earlierIds;
+    return earlier != null && !earlier.contains(member.id());
+  }
+
   /**
-   * Returns whether a member keeps an address that this server has learned since its start. As in
-   * {@link #checkMove}, the setting may be outdated if the move can be another spelling.
+   * Returns whether the setting may lack a member that this server has learned of since its start.
+   * As in {@link #checkMove}, it may if the move can be another spelling.
    */
   private boolean mayBeOmitted(Peer member) {
     return move != null
         && !move.isResolved()
-        && configured.stream().noneMatch(each -> each.id().equals(member.id()))
-        && stored.stream()
-            .flatMap(List::stream)
-            .noneMatch(each -> each.raft().equals(member.raft()));
+        && stored.stream().noneMatch(members -> members.contains(member));
   }
 
   /** Returns whether any of the members has exactly its configured addresses. */

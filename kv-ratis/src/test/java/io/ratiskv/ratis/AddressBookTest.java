@@ -125,6 +125,18 @@ class AddressBookTest {
   }
 
   @Test
+  void membersThatAreAddedAfterTheServerHasCaughtUpKeepTheirAddresses() {
+    AddressBook addresses = first(NEW, OLD);
+    List<Peer> later = List.of(OLD.get(0), OLD.get(1), at("n3-2", 23), at("n4", 4));
+
+    addresses.caughtUp(List.of(stable(OLD)));
+    addresses.caughtUp(List.of(stable(later)));
+
+    assertThat(addresses.current(stable(later)))
+        .containsExactlyInAnyOrder(NEW.get(0), NEW.get(1), at("n3-2", 23), at("n4", 4));
+  }
+
+  @Test
   void theStoredAddressesApplyAgainOnceAPeerReachesTheServerAtItsOwn() {
     AddressBook addresses = first(NEW, OLD);
     RaftConfiguration members = stable(OLD);
@@ -149,12 +161,12 @@ class AddressBookTest {
   }
 
   @Test
-  void aMemberThatRejoinsWhileNamesDoNotResolveKeepsItsAddressOnlyIfThatIsNew() {
+  void aLaggingCopyWhoseNamesDidNotResolveFollowsItsSettingForRejoinedMembers() {
     Peer own = new Peer("n1", "[n1]:7001", "[n1]:7101");
     AddressBook addresses = first(NEW, List.of(own, OLD.get(1), OLD.get(2)));
 
     assertThat(addresses.current(stable(List.of(own, at("n2-2", 2), at("n3-2", 23)))))
-        .containsExactlyInAnyOrder(NEW.get(0), at("n2-2", 12), at("n3-2", 23));
+        .containsExactlyInAnyOrder(NEW.get(0), at("n2-2", 12), at("n3-2", 13));
   }
 
   @Test

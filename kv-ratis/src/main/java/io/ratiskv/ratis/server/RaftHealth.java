@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.ProtoUtils;
 import org.slf4j.Logger;
@@ -155,11 +156,21 @@ public final class RaftHealth {
       gained = gain.measure(due - division.getInfo().getLastAppliedIndex(), now);
     }
     boolean isStalled = delay.compareTo(timeouts.stall()) > 0;
-    progress =
-        new Progress(hasCaughtUp(due), delay, isStalled, gained, ports.lostEntries.isReported());
+    boolean hasCaughtUp = hasCaughtUp(due);
+    if (raft.addresses.hasClusterMoved() && hasAppliedEntryOfLeader()) {
+      raft.addresses.caughtUp(Standing.inForce(division));
+    }
+    progress = new Progress(hasCaughtUp, delay, isStalled, gained, ports.lostEntries.isReported());
 
     checkDisk(last, now);
     checkQuorum();
+  }
+
+  private boolean hasAppliedEntryOfLeader() {
+    TermIndex applied = division.getStateMachine().getLastAppliedTermIndex();
+    return applied != null
+        && division.getInfo().getLeaderId() != null
+        && applied.getTerm() == division.getInfo().getCurrentTerm();
   }
 
   private void checkDisk(long last, long now) {
