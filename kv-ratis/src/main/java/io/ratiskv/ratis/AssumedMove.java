@@ -8,8 +8,8 @@ import org.slf4j.LoggerFactory;
  * the same if DNS is down or the setting is outdated, so the calls of the peers decide.
  *
  * <p>A call at the stored peer address refutes the move, because a copy's stored address leads to
- * its original. A call at the new address confirms it for good, if both addresses resolved at the
- * start. Otherwise a stray call of an original would send its copy back to it.
+ * its original. A call at the new address confirms it permanently, if both addresses resolved at
+ * the start. Otherwise a stray call of an original would send its copy back to it.
  *
  * <p>Thread-safe.
  */
