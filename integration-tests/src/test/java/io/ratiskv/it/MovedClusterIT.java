@@ -143,6 +143,29 @@ class MovedClusterIT extends RejoiningServers {
     }
   }
 
+  @Test
+  void aMovedServerLearnsTheAddressOfAMemberThatIsAddedAfterItHasCaughtUp() throws IOException {
+    startCluster(3);
+    Member first = members.get(0);
+    kill(first);
+    assertThat(ids()).as("the others have a leader").hasSize(3);
+    // Only the client addresses are new, so no ping refutes the move.
+    List<Member> moved =
+        members.stream().map(each -> new Member(each.id(), freeEndpoint(), each.raft())).toList();
+    KvServer server =
+        start(
+            ServerConfig.builder(config(first).build().cluster(), "n1", moved, data(first))
+                .listenClient(first.client())
+                .build());
+    Eventually.until("n1 is ready", () -> server.status().now().getReady());
+
+    Member added = add("n4");
+
+    Eventually.until(
+        "n1 has the address of n4",
+        () -> added.client().toString().equals(server.status().raft().endpoints().get("n4")));
+  }
+
   private void listenAt(List<Member> servers) throws IOException {
     for (Member server : servers) {
       for (Member.Endpoint endpoint : List.of(server.client(), server.raft())) {
