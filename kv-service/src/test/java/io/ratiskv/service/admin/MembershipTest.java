@@ -2,6 +2,7 @@ package io.ratiskv.service.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.ClusterMember;
@@ -150,8 +151,7 @@ class MembershipTest {
   void aMemberThatStillRespondsIsNotReplaced() throws Exception {
     CompletableFuture<MemberList> replacement = membership().add(member(4), "n3");
     raft.apply(raft.next());
-    assertThat(code(replacement)).isEqualTo(Status.Code.FAILED_PRECONDITION);
-    assertThat(raft.nothingSubmitted()).isTrue();
+    assertRejected(replacement);
   }
 
   @Test
@@ -178,8 +178,7 @@ class MembershipTest {
     raft.apply(raft.next());
     respondAfterMillis(500);
 
-    assertThat(code(replacement)).isEqualTo(Status.Code.FAILED_PRECONDITION);
-    assertThat(raft.nothingSubmitted()).isTrue();
+    assertRejected(replacement);
   }
 
   /** After a pause of the leader, every member seems silent until its next response arrives. */
@@ -191,8 +190,7 @@ class MembershipTest {
     CompletableFuture<MemberList> replacement = membership().add(member(4), "n3");
     raft.apply(raft.next());
 
-    assertThat(code(replacement)).isEqualTo(Status.Code.FAILED_PRECONDITION);
-    assertThat(raft.nothingSubmitted()).isTrue();
+    assertRejected(replacement);
   }
 
   @Test
@@ -213,6 +211,12 @@ class MembershipTest {
 
     assertThatThrownBy(() -> repeated.get(200, TimeUnit.MILLISECONDS))
         .isInstanceOf(TimeoutException.class);
+  }
+
+  private void assertRejected(CompletableFuture<MemberList> replacement) throws Exception {
+    await().until(() -> replacement.isDone() || !raft.nothingSubmitted());
+    assertThat(raft.nothingSubmitted()).as("no entry retires the member").isTrue();
+    assertThat(code(replacement)).isEqualTo(Status.Code.FAILED_PRECONDITION);
   }
 
   private void respondAfterMillis(long millis) {
