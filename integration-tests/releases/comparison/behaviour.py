@@ -14,7 +14,8 @@ from . import trees
 
 # Most tests wait rather than compute, so two cores carry three JVMs.
 JVMS = 3
-CLASS_SECONDS = 420
+# The operations manual takes over four minutes alone, and shares the cores here.
+CLASS_SECONDS = 900
 
 LEFT_OUT = {
     "they check the sources, the build or the test tools":

@@ -104,6 +104,32 @@ def compile_programs(tree):
 
 
 @functools.cache
+def moved_classes(old: Tree, new: Tree) -> dict[str, str]:
+    """Maps the old name of each class that has changed its package within its module to the new name."""
+    def names(sources: Path) -> set[tuple[str, ...]]:
+        return {each.relative_to(sources).with_suffix("").parts for each in sources.rglob("*.java")}
+
+    moved = {}
+    for module in old.settings(".", "module"):
+        before, after = (names(tree.root / module / "src/main/java") for tree in (old, new))
+        added = {name[-1]: ".".join(name) for name in after - before}
+        moved.update({".".join(name): added[name[-1]] for name in before - after if name[-1] in added})
+    return moved
+
+
+def test_sources(old: Tree, new: Tree, module: str) -> set[str]:
+    """Returns copies of the old release's test sources that use the new names of moved classes."""
+    moved = moved_classes(old, new)
+    copy = WORK / "sources" / module / "java"
+    shutil.copytree(old.root / module / "src/test/java", copy)
+    sources = list(copy.rglob("*.java"))
+    for source in sources:
+        text = re.sub(r"io\.ratiskv\.[a-z.]+[A-Z]\w*", lambda name: moved.get(name[0], name[0]), source.read_text("utf-8"))
+        source.write_text(text, "utf-8")
+    return set(map(str, sources))
+
+
+@functools.cache
 def recompiled_tests(old, new, module):
     """Returns a directory with the old release's test classes, compiled against the new version where possible.
 
@@ -112,7 +138,7 @@ def recompiled_tests(old, new, module):
     classes = old.root / module / "target/recompiled-test-classes"
     shutil.rmtree(classes, ignore_errors=True)
     shutil.copytree(classes.with_name("test-classes"), classes)
-    sources = {str(each) for each in (old.root / module).glob("src/test/java/**/*.java")}
+    sources = test_sources(old, new, module)
     while sources:
         errors = subprocess.run(
             [JAVA + "javac", "-J-XX:TieredStopAtLevel=1", "-J-Duser.language=en", "-proc:none", "-parameters", "-encoding", "UTF-8",

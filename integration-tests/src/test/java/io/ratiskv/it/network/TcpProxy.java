@@ -2,7 +2,6 @@ package io.ratiskv.it.network;
 
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.config.Member;
-import io.ratiskv.statemachine.runtime.DaemonThreads;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -25,8 +24,7 @@ public final class TcpProxy implements AutoCloseable {
   private static final int CHUNK_BYTES = 16 << 10;
 
   private final ServerSocket port;
-  private final ExecutorService threads =
-      Executors.newCachedThreadPool(DaemonThreads.named("proxy"));
+  private final ExecutorService threads = Executors.newCachedThreadPool(TcpProxy::daemon);
   private final Set<Connection> open = ConcurrentHashMap.newKeySet();
   private final AtomicLong carried = new AtomicLong();
   private final List<Member.Endpoint> targets;
@@ -47,6 +45,13 @@ public final class TcpProxy implements AutoCloseable {
     this.targets = targets;
     port = new ServerSocket(FreePorts.next(), 200, InetAddress.getLoopbackAddress());
     threads.execute(this::accept);
+  }
+
+  /** Avoids the server's thread factory, which is in another package in earlier releases. */
+  private static Thread daemon(Runnable task) {
+    Thread thread = new Thread(task, "proxy");
+    thread.setDaemon(true);
+    return thread;
   }
 
   public Member.Endpoint endpoint() {
