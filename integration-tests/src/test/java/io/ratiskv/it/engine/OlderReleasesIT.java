@@ -107,6 +107,8 @@ class OlderReleasesIT {
                 kv.put("k", "new");
                 seen.add(view.get("k").valueAsString());
                 servers.admin.transferLeadership(servers.endpoint(0), "n1");
+                // Until the new leader is ready, it would reject the scan instead of serving it.
+                kv.put("k", "new");
               }
               String value = view.scan(KeyRange.all()).get(0).valueAsString();
               return seen.add(value + (view instanceof Tx ? " in a transaction" : ""));

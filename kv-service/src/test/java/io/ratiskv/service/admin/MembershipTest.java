@@ -209,7 +209,8 @@ class MembershipTest {
     CompletableFuture<MemberList> repeated = membership().add(member(4), "n3");
     raft.apply(raft.next());
 
-    assertThatThrownBy(() -> repeated.get(200, TimeUnit.MILLISECONDS))
+    // Longer than the confirmation of a silence, and shorter than the pause between two attempts.
+    assertThatThrownBy(() -> repeated.get(1, TimeUnit.SECONDS))
         .isInstanceOf(TimeoutException.class);
   }
 

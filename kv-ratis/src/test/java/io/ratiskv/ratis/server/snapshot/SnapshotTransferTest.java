@@ -114,6 +114,16 @@ class SnapshotTransferTest {
   }
 
   @Test
+  void theFirstRequestAfterASlowdownIsSmallAnywhereInARound() {
+    for (int extra = 1; extra <= ChunkRate.ROUND_CHUNKS / ChunkRate.MAX_PER_REQUEST; extra++) {
+      Iterator<InstallSnapshotRequestProto> requests = chunks.of(file(1_000)).iterator();
+
+      assertThat(sizes(requests, ChunkRate.ROUND_CHUNKS + extra, Duration.ofMillis(1))).endsWith(8);
+      assertThat(sizes(requests, 1, Duration.ofSeconds(4))).containsExactly(1);
+    }
+  }
+
+  @Test
   void requestsAreLargeOnlyWhileTheLinkIsFast() {
     Iterator<InstallSnapshotRequestProto> requests = chunks.of(file(10_000)).iterator();
     Duration slow = Duration.ofMillis(500);
