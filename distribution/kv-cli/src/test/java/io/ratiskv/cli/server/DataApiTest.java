@@ -484,6 +484,7 @@ class DataApiTest {
     assertThat(send(to(1, overlong)).statusCode()).isEqualTo(413);
     assertThat(send(to(1, "?watch").header("Last-Event-ID", "x")).statusCode()).isEqualTo(400);
     assertThat(send(to(1, "?watch").header("Last-Event-ID", "5-1")).statusCode()).isEqualTo(410);
+    // Ends before the test's own timeout, which would hide the cause.
     Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> data.streams() == 0);
   }
 
