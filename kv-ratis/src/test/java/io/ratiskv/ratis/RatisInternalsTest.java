@@ -49,12 +49,6 @@ class RatisInternalsTest {
           getLastCommittedIndex() getLastEntry() getLeaderElectionTimer() getMemberId()
           getRandomElectionTimeout() getThreadGroup() isAlive() isCandidate() isPreVoteEnabled()
           onNewLeaderElectionCompletion()
-      FailedTruncations
-        server.raftlog.segmented.SegmentedRaftLog fileLogWorker:SegmentedRaftLogWorker
-        server.raftlog.segmented.SegmentedRaftLogWorker running:boolean
-          raftLogMetrics:SegmentedRaftLogMetrics
-        server.raftlog.segmented.SegmentedRaftLogWorker$TruncateLog TruncateLog
-        server.metrics.SegmentedRaftLogMetrics taskClassTimers:Map
       GrpcConnections
         thirdparty.io.grpc.netty.NettyServerBuilder channelFactory:ChannelFactory
           bossEventLoopGroupPool:ObjectPool workerEventLoopGroupPool:ObjectPool
@@ -74,10 +68,15 @@ class RatisInternalsTest {
       LogFiles
         server.raftlog.segmented.SegmentedRaftLog fileLogWorker:SegmentedRaftLogWorker
         server.raftlog.segmented.SegmentedRaftLogWorker out:SegmentedRaftLogOutputStream
+        server.raftlog.segmented.SegmentedRaftLogOutputStream name:String
+      LogTasks
+        server.raftlog.segmented.SegmentedRaftLog fileLogWorker:SegmentedRaftLogWorker
+        server.raftlog.segmented.SegmentedRaftLogWorker running:boolean
           raftLogMetrics:SegmentedRaftLogMetrics
         server.raftlog.segmented.SegmentedRaftLogWorker$StartLogSegment StartLogSegment
         server.raftlog.segmented.SegmentedRaftLogWorker$FinalizeLogSegment FinalizeLogSegment
-        server.raftlog.segmented.SegmentedRaftLogOutputStream name:String
+        server.raftlog.segmented.SegmentedRaftLogWorker$TruncateLog TruncateLog
+        server.raftlog.segmented.SegmentedRaftLogWorker$PurgeLog PurgeLog
         server.metrics.SegmentedRaftLogMetrics taskClassTimers:Map
       OrderedRequests
         server.impl.RaftServerImpl state:ServerState
@@ -123,7 +122,7 @@ class RatisInternalsTest {
       Pattern.compile("(?<!@SuppressWarnings\\()\"([A-Za-z_][\\w$]*)\"");
 
   /** The literals of one word in those classes that name nothing in Ratis's code. */
-  private static final Set<String> NOT_NAMES = Set.of("removed", "truncatelogExecutionTime");
+  private static final Set<String> NOT_NAMES = Set.of("removed");
 
   record Use(String user, String type, List<String> members) {}
 

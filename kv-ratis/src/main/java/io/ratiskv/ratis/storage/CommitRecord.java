@@ -3,6 +3,7 @@ package io.ratiskv.ratis.storage;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.ratiskv.statemachine.runtime.DurableFiles;
+import io.ratiskv.statemachine.snapshot.DamagedSnapshotsException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -85,18 +86,13 @@ public final class CommitRecord {
     return Incarnation.withChecksum("format=1\nindex=" + index + "\n");
   }
 
-  /** Returns the last index of any snapshot, or -1. */
-  interface SnapshotEnd {
-    long index() throws IOException;
-  }
-
   /**
    * Checks that the log or a snapshot reaches the recorded index.
    *
    * @param snapshots called only if the log ends earlier, because it may open the database
    * @throws DataDirectoryException if neither does
    */
-  void check(RaftLog log, SnapshotEnd snapshots) throws IOException {
+  void check(RaftLog log, RaftLog.Committed snapshots) throws IOException {
     long committed = read();
     if (log.lastIndex() >= committed) {
       return;
@@ -107,9 +103,12 @@ public final class CommitRecord {
           ("%s: expected a log or a snapshot up to entry %s, which the server had when it stopped,"
                   + " found %s. Acknowledged writes are missing: files such as current/log_* were"
                   + " deleted, cut short or replaced by older ones. Put them back, or let the server"
-                  + " rejoin the cluster. If it is the only server, restore a backup, or keep the"
-                  + " remaining data with 'kv offline fork-cluster'")
-              .formatted(file, committed, end < 0 ? "neither" : "data only up to entry " + end),
+                  + " rejoin the cluster. %s")
+              .formatted(
+                  file,
+                  committed,
+                  end < 0 ? "neither" : "data only up to entry " + end,
+                  DamagedSnapshotsException.LAST_COPY),
           true);
     }
   }

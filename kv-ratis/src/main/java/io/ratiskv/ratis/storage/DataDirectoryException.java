@@ -1,5 +1,6 @@
 package io.ratiskv.ratis.storage;
 
+import io.ratiskv.statemachine.snapshot.DamagedSnapshotsException;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -36,7 +37,8 @@ public class DataDirectoryException extends IOException {
             + ", found "
             + found
             + "; nothing was changed. Acknowledged writes or votes may be missing. If the files"
-            + " were moved, move them back; otherwise let it rejoin the cluster",
+            + " were moved, move them back; otherwise let it rejoin the cluster. "
+            + DamagedSnapshotsException.LAST_COPY,
         true);
   }
 

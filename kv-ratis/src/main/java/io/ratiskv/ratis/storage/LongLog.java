@@ -47,7 +47,7 @@ final class LongLog {
       return;
     }
     SupersededLog covered = raft.coveredLog();
-    raft.check(RaftLog.read(covered.kept(), null).lastTerm());
+    raft.check(RaftLog.read(covered.kept(), raft::committed, null).lastTerm());
     Size rest = measure(covered.kept());
     if (rest.heapBytes() > Math.max(share, heapBytes - heapBytes / 16 - otherBytes)) {
       // The replay may add data, and the garbage collector needs space.
@@ -82,7 +82,9 @@ final class LongLog {
   private static long entries(Segment segment) throws IOException {
     try {
       long next =
-          segment.isOpen() ? SegmentScan.of(segment, true, null).next() : segment.last() + 1;
+          segment.isOpen()
+              ? SegmentScan.of(segment, true, RaftLog.Committed.UNKNOWN, null).next()
+              : segment.last() + 1;
       return next - segment.first();
     } catch (DataDirectoryException e) {
       // Reported when the log is checked.

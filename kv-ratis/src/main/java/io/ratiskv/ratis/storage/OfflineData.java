@@ -1,7 +1,5 @@
 package io.ratiskv.ratis.storage;
 
-import io.ratiskv.statemachine.core.EntryListener;
-import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.SnapshotView;
 import io.ratiskv.statemachine.core.database.StorageException;
@@ -33,7 +31,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OfflineData implements AutoCloseable {
   private final @Nullable DirectoryLock lock;
-  private final Incarnation incarnation;
   private final RaftDirectory raft;
 
   /** The databases that the views from {@link #state} read. */
@@ -42,11 +39,14 @@ public final class OfflineData implements AutoCloseable {
   /** The temporary directories of those databases that were imported from a snapshot file. */
   private final List<Path> temporaries = new ArrayList<>();
 
-  private OfflineData(
-      Path root, @Nullable DirectoryLock lock, Incarnation incarnation, LongSteps steps) {
+  private OfflineData(@Nullable DirectoryLock lock, RaftDirectory raft) {
     this.lock = lock;
-    this.incarnation = incarnation;
-    this.raft = RaftDirectory.in(root, incarnation).with(steps);
+    this.raft = raft;
+  }
+
+  /** Finds the Raft group in a data directory. */
+  interface Locator {
+    RaftDirectory locate(Path root) throws IOException;
   }
 
   /**
@@ -91,6 +91,10 @@ public final class OfflineData implements AutoCloseable {
 
   /** Opens a data directory like {@link #open(Path)}, and reports the progress of its checks. */
   public static OfflineData open(Path root, LongSteps steps) throws IOException {
+    return open(root, steps, OfflineData::locate);
+  }
+
+  static OfflineData open(Path root, LongSteps steps, Locator locator) throws IOException {
     Path directory = root.toAbsolutePath();
     // A copy may lack the lock file; a server's own directory always has it.
     DirectoryLock lock =
@@ -98,15 +102,7 @@ public final class OfflineData implements AutoCloseable {
             ? DirectoryLock.takeForReading(directory)
             : null;
     try {
-      Incarnation incarnation = Incarnation.read(directory);
-      if (incarnation == null) {
-        throw new DataDirectoryException(
-            directory,
-            "the data directory of a server",
-            Files.isDirectory(directory) ? "no " + Incarnation.FILE_NAME : "no directory",
-            "specify the server's --data directory");
-      }
-      return new OfflineData(directory, lock, incarnation, steps);
+      return new OfflineData(lock, locator.locate(directory).with(steps));
     } catch (IOException | RuntimeException e) {
       if (lock != null) {
         lock.close();
@@ -115,8 +111,25 @@ public final class OfflineData implements AutoCloseable {
     }
   }
 
+  /** Returns the Raft group that the identity file names. */
+  static RaftDirectory locate(Path root) throws IOException {
+    Incarnation incarnation = Incarnation.read(root);
+    if (incarnation == null) {
+      throw new DataDirectoryException(
+          root,
+          "the data directory of a server",
+          Files.isDirectory(root) ? "no " + Incarnation.FILE_NAME : "no directory",
+          "specify the server's --data directory");
+    }
+    return RaftDirectory.in(root, incarnation);
+  }
+
   public Incarnation incarnation() {
-    return incarnation;
+    return raft.owner();
+  }
+
+  RaftDirectory raft() {
+    return raft;
   }
 
   /**
@@ -137,24 +150,11 @@ public final class OfflineData implements AutoCloseable {
     raft.check(log.lastTerm());
     long lastTerm = log.lastTerm();
     long lastIndex = log.lastIndex();
-    List<Snapshot> snapshots = new ArrayList<>();
-    for (SnapshotFile file : SnapshotFile.list(raft.snapshots())) {
-      try {
-        snapshots.add(new Snapshot(file.file(), file.check(raft.steps()), ""));
-        if (file.isAfter(lastTerm, lastIndex)) {
-          lastTerm = file.term();
-          lastIndex = file.index();
-        }
-      } catch (CorruptSnapshotException e) {
-        snapshots.add(new Snapshot(file.file(), null, String.valueOf(e.getMessage())));
-      }
-    }
-    if (raft.database().exists()) {
-      Snapshot database = checkDatabase();
-      snapshots.add(database);
-      SnapshotSummary summary = database.summary();
+    List<Snapshot> snapshots = snapshots(raft.snapshots());
+    for (Snapshot snapshot : snapshots) {
+      SnapshotSummary summary = snapshot.summary();
       if (summary != null
-          && new SnapshotFile(database.file(), summary.term(), summary.index())
+          && new SnapshotFile(snapshot.file(), summary.term(), summary.index())
               .isAfter(lastTerm, lastIndex)) {
         lastTerm = summary.term();
         lastIndex = summary.index();
@@ -171,6 +171,22 @@ public final class OfflineData implements AutoCloseable {
    */
   public void checkComplete(Contents contents) throws IOException {
     raft.checkComplete(contents.log());
+  }
+
+  /** Verifies the snapshot files in a directory, newest first, and then the database. */
+  List<Snapshot> snapshots(Path directory) throws IOException {
+    List<Snapshot> snapshots = new ArrayList<>();
+    for (SnapshotFile file : SnapshotFile.list(directory)) {
+      try {
+        snapshots.add(new Snapshot(file.file(), file.check(raft.steps()), ""));
+      } catch (CorruptSnapshotException e) {
+        snapshots.add(new Snapshot(file.file(), null, String.valueOf(e.getMessage())));
+      }
+    }
+    if (raft.database().exists()) {
+      snapshots.add(checkDatabase());
+    }
+    return snapshots;
   }
 
   /** Verifies all files of the database, and its keys and values as a snapshot. */
@@ -240,39 +256,52 @@ public final class OfflineData implements AutoCloseable {
     raft.checkNewestSnapshot(log);
     OptionalLong start =
         log.entries() == 0 ? OptionalLong.empty() : OptionalLong.of(log.firstIndex());
-    Replay replay = new Replay(startingState(start, scratch));
+    Replay replay = new Replay(raft, startingState(start, scratch));
     raft.readLog(replay::apply);
-    return replay.state.view(replay.term, replay.index);
+    return replay.view();
   }
 
   /** Loads the database, unless a snapshot file is newer; null if there is neither. */
   private SnapshotReader.@Nullable Loaded startingState(OptionalLong logStart, Path scratch)
       throws IOException {
     if (raft.database().exists()) {
-      DatabaseDirectory.Opened opened = raft.database().openReadOnly();
-      databases.add(opened);
-      SnapshotReader.Loaded loaded = opened.state().loaded();
+      SnapshotReader.Loaded loaded = openDatabase();
       if (SnapshotFile.list(raft.snapshots()).stream()
           .noneMatch(file -> file.isAfter(loaded.term(), loaded.index()))) {
         raft.database().checkLogContinues(loaded.index(), logStart);
         return loaded;
       }
     }
-    if (incarnation.hasDatabase()) {
-      return importStartingState(logStart, scratch);
-    }
-    StartingSnapshot snapshot = StartingSnapshot.load(raft.snapshots(), logStart);
-    return snapshot == null ? null : snapshot.loaded();
+    return loadFile(raft.snapshots(), logStart, scratch);
   }
 
-  /** Imports the starting snapshot into a temporary database, because it may exceed the heap. */
-  private SnapshotReader.@Nullable Loaded importStartingState(OptionalLong logStart, Path scratch)
+  /** Opens the database, until this object is closed. */
+  SnapshotReader.Loaded openDatabase() throws IOException {
+    DatabaseDirectory.Opened opened = raft.database().openReadOnly();
+    databases.add(opened);
+    return opened.state().loaded();
+  }
+
+  /** Loads the newest intact snapshot file of a directory, whether the log continues it or not. */
+  SnapshotReader.@Nullable Loaded loadNewestIntact(Path snapshots, Path scratch)
       throws IOException {
+    return loadFile(snapshots, OptionalLong.of(0), scratch);
+  }
+
+  /**
+   * Loads the starting snapshot. That of the disk engine may exceed the heap, so it is imported.
+   */
+  private SnapshotReader.@Nullable Loaded loadFile(
+      Path snapshots, OptionalLong logStart, Path scratch) throws IOException {
+    if (!incarnation().hasDatabase() && !raft.database().exists()) {
+      StartingSnapshot snapshot = StartingSnapshot.load(snapshots, logStart);
+      return snapshot == null ? null : snapshot.loaded();
+    }
     DurableFiles.createDirectory(scratch);
     Path temporary = Files.createTempDirectory(scratch, "kv-offline-");
     temporaries.add(temporary);
     DatabaseDirectory.Opened opened =
-        new DatabaseDirectory(temporary, raft.steps()).importStarting(raft.snapshots(), logStart);
+        new DatabaseDirectory(temporary, raft.steps()).importStarting(snapshots, logStart);
     if (opened == null) {
       return null;
     }
@@ -290,45 +319,5 @@ public final class OfflineData implements AutoCloseable {
       DurableFiles.deleteTree(temporary);
     }
     temporaries.clear();
-  }
-
-  /** A server's state, as the server restores it when it starts. */
-  private final class Replay {
-    private final KvState state;
-    private long term;
-    private long index;
-
-    /** Starts with a snapshot, or with the empty state. */
-    Replay(SnapshotReader.@Nullable Loaded snapshot) {
-      state = snapshot == null ? KvState.empty() : snapshot.state();
-      term = snapshot == null ? 0 : snapshot.term();
-      index = snapshot == null ? -1 : snapshot.index();
-    }
-
-    /** Applies the next entry, unless the snapshot has it. */
-    void apply(LogEntryProto entry) throws IOException {
-      if (entry.getIndex() <= index) {
-        return;
-      }
-      try {
-        if (entry.hasStateMachineLogEntry()) {
-          byte[] bytes = entry.getStateMachineLogEntry().getLogData().toByteArray();
-          state.apply(entry.getTerm(), entry.getIndex(), bytes, EntryListener.NONE);
-        }
-      } catch (StorageException e) {
-        throw raft.database().failure(e);
-      } catch (RuntimeException e) {
-        DataDirectoryException failure =
-            new DataDirectoryException(
-                raft.log(),
-                "entries that can be applied",
-                "entry " + entry.getIndex() + ": " + e.getMessage(),
-                "a newer Ratis KV may have written it; if not, its data is unusable");
-        failure.initCause(e);
-        throw failure;
-      }
-      term = entry.getTerm();
-      index = entry.getIndex();
-    }
   }
 }

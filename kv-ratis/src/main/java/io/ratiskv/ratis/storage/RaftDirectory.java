@@ -172,10 +172,10 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     InterruptedInstall.recover(snapshots());
     SupersededLog superseded = supersededLog(Files.exists(checkedMarker()));
     if (!superseded.isEmpty()) {
-      checkWith(RaftLog.read(superseded.kept(), null));
+      checkWith(RaftLog.read(superseded.kept(), this::committed, null));
       superseded.delete();
     }
-    RaftLog log = RaftLog.repair(log(), this::checkWith);
+    RaftLog log = RaftLog.repair(log(), this::committed, this::checkWith);
     // Without an older state to fall back to, a failed import or load rejects the directory too.
     boolean hasOtherState = log.entries() > 0 || database().exists();
     if ((!imports && hasOtherState) || SnapshotFile.list(snapshots()).size() > 1) {
@@ -202,8 +202,16 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
    * part of {@link #check}, because a new cluster can still be forked from incomplete data.
    */
   void checkComplete(RaftLog log) throws IOException {
-    new CommitRecord(this)
-        .check(log, () -> snapshotEnds().stream().mapToLong(TermIndex::getIndex).max().orElse(-1));
+    new CommitRecord(this).check(log, this::snapshotIndex);
+  }
+
+  /** Returns the last index that the record or a snapshot shows to be committed, or -1. */
+  long committed() throws IOException {
+    return Math.max(new CommitRecord(this).read(), snapshotIndex());
+  }
+
+  private long snapshotIndex() throws IOException {
+    return snapshotEnds().stream().mapToLong(TermIndex::getIndex).max().orElse(-1);
   }
 
   /** Checks that a founding member still has a configuration. Its settings cannot replace one. */
@@ -297,7 +305,7 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
 
   /** Reads and checks the log without the segments that a snapshot supersedes. Changes nothing. */
   RaftLog readLog(RaftLog.Visitor visitor) throws IOException {
-    return RaftLog.read(supersededLog(true).kept(), visitor);
+    return RaftLog.read(supersededLog(true).kept(), this::committed, visitor);
   }
 
   /** Returns the last entry of each snapshot file and of the database. Verifies none. */

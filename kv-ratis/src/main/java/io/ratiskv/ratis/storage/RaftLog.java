@@ -1,6 +1,7 @@
 package io.ratiskv.ratis.storage;
 
 import io.ratiskv.statemachine.runtime.DurableFiles;
+import io.ratiskv.statemachine.snapshot.DamagedSnapshotsException;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -30,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * @param firstIndex the index of the first entry; -1 if there is none
  * @param lastIndex the index of the last entry; -1 if there is none
  * @param lastTerm the term of the last entry; -1 if there is none
- * @param tornBytes the size of a torn entry after the last one, which is removed when the server
+ * @param tornBytes the size of a torn write after the last entry, which is removed when the server
  *     starts
  */
 public record RaftLog(
@@ -66,6 +67,17 @@ public record RaftLog(
     void check(RaftLog log) throws IOException;
   }
 
+  /**
+   * What other files say about the log. It is asked only about a damaged log, because it may open
+   * the database.
+   */
+  interface Committed {
+    Committed UNKNOWN = () -> -1;
+
+    /** Returns the last index that is known to be committed, or -1. */
+    long index() throws IOException;
+  }
+
   /** Returns the number of intact entries. */
   public long entries() {
     return lastIndex < 0 ? 0 : lastIndex - firstIndex + 1;
@@ -77,14 +89,15 @@ public record RaftLog(
    * @param segments its segments, in order
    * @throws DataDirectoryException at the first corruption that a crash cannot explain
    */
-  static RaftLog read(List<Segment> segments, @Nullable Visitor visitor) throws IOException {
-    return read(segments, visitor, null);
+  static RaftLog read(List<Segment> segments, Committed committed, @Nullable Visitor visitor)
+      throws IOException {
+    return read(segments, committed, visitor, null);
   }
 
   /**
-   * Checks a log, removes the last entry if a crash tore it, and completes an interrupted
-   * truncation. Afterwards the whole log is durable, including what a killed process wrote without
-   * an fsync: Ratis assumes that everything it finds is durable. Nothing else may use the directory
+   * Checks a log, removes a {@link TornWrite} at its end, and completes an interrupted truncation.
+   * Afterwards the whole log is durable, including what a killed process wrote without an fsync:
+   * Ratis assumes that everything it finds is durable. Nothing else may use the directory
    * meanwhile.
    *
    * @param directory the directory of the segments; it may be absent
@@ -93,12 +106,13 @@ public record RaftLog(
    * @throws IOException if the file system fails; the server must not start then either
    */
   static RaftLog repair(Path directory) throws IOException {
-    return repair(directory, log -> {});
+    return repair(directory, Committed.UNKNOWN, log -> {});
   }
 
   /** Repairs a log like {@link #repair(Path)}, but only if it passes another check first. */
-  static RaftLog repair(Path directory, Check beforeRepair) throws IOException {
-    RaftLog found = read(segments(directory), null, beforeRepair);
+  static RaftLog repair(Path directory, Committed committed, Check beforeRepair)
+      throws IOException {
+    RaftLog found = read(segments(directory), committed, null, beforeRepair);
     if (Files.isDirectory(directory)) {
       DurableFiles.forceDirectory(directory);
     }
@@ -111,7 +125,10 @@ public record RaftLog(
    * @param beforeRepair null if nothing may be changed
    */
   private static RaftLog read(
-      List<Segment> segments, @Nullable Visitor visitor, @Nullable Check beforeRepair)
+      List<Segment> segments,
+      Committed committed,
+      @Nullable Visitor visitor,
+      @Nullable Check beforeRepair)
       throws IOException {
     checkContiguous(segments);
     long first = -1;
@@ -120,7 +137,7 @@ public record RaftLog(
     SegmentScan lastScan = null;
     for (Segment segment : segments) {
       boolean isLast = segment.equals(segments.get(segments.size() - 1));
-      SegmentScan scan = SegmentScan.of(segment, isLast, visitor);
+      SegmentScan scan = SegmentScan.of(segment, isLast, committed, visitor);
       if (scan.next() > segment.first()) {
         first = first < 0 ? segment.first() : first;
         last = scan.next() - 1;
@@ -156,8 +173,8 @@ public record RaftLog(
       if (scan.tornBytes() > 0) {
         channel.truncate(scan.end());
         LOG.warn(
-            "the last Raft log entry, {}, is incomplete after a crash and was never acknowledged."
-                + " Truncated {} bytes from {} at offset {}",
+            "the first unsynced Raft log entry, {}, is incomplete after a crash and was never"
+                + " acknowledged. Truncated {} bytes from {} at offset {}",
             scan.next(),
             scan.tornBytes(),
             segment.file(),
@@ -209,8 +226,9 @@ public record RaftLog(
         ("%s overlaps %s; nothing was changed. Such leftovers remain if a data directory is copied"
                 + " over an earlier copy. Copy the stopped server's directory again, into an empty"
                 + " directory or with 'rsync -a --delete'. If the original is gone, let the server"
-                + " rejoin the cluster")
-            .formatted(next.file(), before.file().getFileName()),
+                + " rejoin the cluster. %s")
+            .formatted(
+                next.file(), before.file().getFileName(), DamagedSnapshotsException.LAST_COPY),
         true);
   }
 

@@ -61,7 +61,7 @@ record SupersededLog(List<Segment> segments, int prefix, boolean isWhole) {
       if (segment.last() < index && !isLast) {
         continue;
       }
-      SegmentScan scan = SegmentScan.of(segment, isLast, null);
+      SegmentScan scan = SegmentScan.of(segment, isLast, snapshot::getIndex, null);
       long end = scan.next() - 1;
       if (segment.first() > index) {
         boolean isOlder = end >= segment.first() && scan.lastTerm() < snapshot.getTerm();

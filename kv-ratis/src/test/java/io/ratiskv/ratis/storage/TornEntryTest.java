@@ -34,6 +34,7 @@ import org.slf4j.LoggerFactory;
  */
 class TornEntryTest {
   private static final int RANDOM_CASES = 500;
+  private static final int SECTOR = 512;
 
   /** {@code -Dseed=N} repeats a run. */
   private final long seed = TestSeed.next();
@@ -109,7 +110,6 @@ class TornEntryTest {
   @Test
   void aLargeEntryWithMissingPagesIsNeverTreatedAsIntact() throws IOException {
     segment = RatisSegment.of(RatisSegment.entries(random, 1000, 40, 200, 30_000));
-    int start = segment.offset(2);
     for (int at = 512; at < segment.end(); at += 512) {
       assertTrimmed(zeroFrom(segment.padded(), at), "zeros from " + at);
     }
@@ -120,11 +120,11 @@ class TornEntryTest {
     // A page in the middle was lost, but the end was written.
     byte[] hole = segment.padded();
     Arrays.fill(hole, 2 * 4096, 3 * 4096, (byte) 0);
-    assertRejected(hole, "a hole", start);
+    assertTrimmed(hole, "a hole");
     // The start of the entry was lost.
     byte[] headless = segment.padded();
-    Arrays.fill(headless, start, 4096, (byte) 0);
-    assertRejected(headless, "no beginning", start);
+    Arrays.fill(headless, segment.offset(2), 4096, (byte) 0);
+    assertTrimmed(headless, "no beginning");
   }
 
   @Slow
@@ -161,8 +161,10 @@ class TornEntryTest {
     }
   }
 
+  /** After a sector of zeros, it may be the rest of a torn write. */
   @Test
-  void aNonZeroByteInThePreallocatedSpaceIsRejected() throws IOException {
+  void aNonZeroByteInThePreallocatedSpaceIsRejectedUnlessItFollowsAMissingSector()
+      throws IOException {
     byte[] torn = zeroFrom(segment.padded(), segment.offset(6) + 20);
     for (int at = segment.end() + 1; at < torn.length; at += 1 + random.nextInt(200)) {
       byte[] corrupt = torn.clone();
@@ -171,7 +173,12 @@ class TornEntryTest {
 
       corrupt = segment.padded();
       corrupt[at] = (byte) (1 + random.nextInt(255));
-      assertRejected(corrupt, "whole, a byte at " + at + ", seed " + seed, segment.end());
+      String what = "whole, a byte at " + at + ", seed " + seed;
+      if (at / SECTOR == segment.end() / SECTOR) {
+        assertRejected(corrupt, what, segment.end());
+      } else {
+        assertTrimmed(corrupt, what);
+      }
     }
   }
 
@@ -297,6 +304,9 @@ class TornEntryTest {
       String what = "zeros from " + at + " to " + end + ", seed " + seed;
       if (isZero(corrupt, at, segment.end())) {
         assertTrimmed(corrupt, what);
+      } else if (at <= segment.offset(whole(corrupt)) && at < SECTOR && end >= SECTOR) {
+        // The first sector of a write may be missing.
+        assertKeeps(whole(corrupt), corrupt, what);
       } else if (!Arrays.equals(corrupt, image(corrupt.length > segment.end()))) {
         assertRejected(corrupt, what, segment.offset(whole(corrupt)));
       }

@@ -177,8 +177,8 @@ public record DatabaseDirectory(Path group, LongSteps steps) {
 
   private DamagedSnapshotsException damaged(String fault) {
     return new DamagedSnapshotsException(
-        "the database %s is corrupt: %s. This server's data is unusable: let it rejoin the cluster"
-            .formatted(path(), fault));
+        "the database %s is corrupt: %s. This server's data is unusable: let it rejoin the cluster. %s"
+            .formatted(path(), fault, DamagedSnapshotsException.LAST_COPY));
   }
 
   /**

@@ -7,6 +7,11 @@ import java.io.IOException;
  * corrupt file and its defect, and explains how to recover.
  */
 public final class DamagedSnapshotsException extends IOException {
+  /** The last sentence of every refusal of damaged data, after the advice to rejoin. */
+  public static final String LAST_COPY =
+      "If this is the last copy of the data, restore a backup, or keep what is intact with 'kv"
+          + " offline fork-cluster --drop-damaged'";
+
   private static final long serialVersionUID = 1L;
 
   public DamagedSnapshotsException(String message) {

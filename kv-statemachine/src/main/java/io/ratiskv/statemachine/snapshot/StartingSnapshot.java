@@ -63,6 +63,7 @@ public record StartingSnapshot(
             + directory
             + " that is continued by the log, which "
             + (logStart.isPresent() ? "begins at index " + logStart.getAsLong() : "is empty")
-            + ". Nothing was changed. This server's data is unusable: let it rejoin the cluster");
+            + ". Nothing was changed. This server's data is unusable: let it rejoin the cluster. "
+            + DamagedSnapshotsException.LAST_COPY);
   }
 }

@@ -10,13 +10,11 @@ import io.ratiskv.ratis.storage.OfflineData;
 import io.ratiskv.service.monitor.Json;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
-import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
 import io.ratiskv.statemachine.runtime.LongSteps;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -112,80 +110,25 @@ public final class OfflineCommand {
               names = "--cluster",
               paramLabel = "NAME",
               description = "The name of the new cluster. Default: the name of the old cluster.")
-          @Nullable String cluster) {
+          @Nullable String cluster,
+      @Option(
+              names = "--drop-damaged",
+              description =
+                  "The last resort for damaged data: take the newest intact snapshot or database,"
+                      + " and the log up to its first damaged entry. All later writes are lost, even"
+                      + " if they were acknowledged. Default: reject a damaged directory.")
+          boolean dropsDamaged) {
     return OfflineReport.run(
         "no cluster was created",
         () -> {
-          Survivor best = mostAdvanced(from);
-          String name = cluster == null ? best.cluster() : cluster;
-          options.check(name);
-          try (OfflineData directory =
-              OfflineData.open(best.directory(), new LongSteps(shell::note))) {
-            SnapshotSource state = directory.source(options.scratch());
-            options.create(shell, RestoreProgress.of(state, shell), name);
+          Fork fork = new Fork(shell, options, cluster);
+          if (dropsDamaged) {
+            fork.ofIntactParts(from);
+          } else {
+            fork.of(from);
           }
           return ExitCode.DONE.number();
         });
-  }
-
-  /**
-   * The data directory of a surviving server, and the position of its last log entry.
-   *
-   * @param term the term of the last entry; -1 if there is none
-   * @param index the index of the last entry; -1 if there is none
-   */
-  private record Survivor(Path directory, String cluster, long epoch, long term, long index) {
-    boolean isAhead(Survivor other) {
-      return term > other.term || (term == other.term && index > other.index);
-    }
-  }
-
-  /**
-   * Returns the survivor with the most up-to-date log, and prints each survivor's last entry. As in
-   * an election, the highest last term wins, then the highest index. The whole log counts, because
-   * no quorum is left to determine which entries were committed.
-   */
-  private Survivor mostAdvanced(List<Path> directories) throws IOException {
-    List<Survivor> survivors = new ArrayList<>();
-    for (Path path : directories) {
-      try (OfflineData directory = OfflineData.open(path, new LongSteps(shell::note))) {
-        OfflineData.Contents contents = directory.contents();
-        survivors.add(
-            new Survivor(
-                path,
-                directory.incarnation().server().cluster(),
-                directory.incarnation().epoch(),
-                contents.lastTerm(),
-                contents.lastIndex()));
-      }
-    }
-    Survivor best = survivors.get(0);
-    for (Survivor survivor : survivors) {
-      if (!survivor.cluster().equals(best.cluster()) || survivor.epoch() != best.epoch()) {
-        throw new CommandException(
-            ExitCode.USAGE,
-            best.directory()
-                + " and "
-                + survivor.directory()
-                + " belong to different clusters or epochs");
-      }
-      best = survivor.isAhead(best) ? survivor : best;
-    }
-    for (Survivor survivor : survivors) {
-      shell.say(
-          String.format(
-              "%s: last entry of term %s, index %s%s",
-              survivor.directory(),
-              survivor.term(),
-              survivor.index(),
-              survivor.equals(best) && best.index() >= 0 ? "; taken" : ""));
-    }
-    if (best.index() < 0) {
-      throw new CommandException(
-          ExitCode.DATA_UNUSABLE,
-          "no cluster was created: the directories have neither a snapshot nor a log");
-    }
-    return best;
   }
 
   /**

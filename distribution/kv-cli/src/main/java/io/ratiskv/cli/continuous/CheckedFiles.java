@@ -37,7 +37,7 @@ final class CheckedFiles {
   private enum State {
     TRUSTED,
     INTACT,
-    /** Something corrupt follows the last entry. */
+    /** Something corrupt or torn follows the last entry. */
     DAMAGED
   }
 
@@ -127,6 +127,7 @@ final class CheckedFiles {
       for (LogRecord found = reader.next(); found != null; found = reader.next()) {
         lastIndex = found.frame().lastIndex();
       }
+      state = reader.tear() == null ? state : State.DAMAGED;
     } catch (DamagedLogException e) {
       state = State.DAMAGED;
     }

@@ -49,6 +49,7 @@ record LogFile(Path path, long firstIndex) {
     private final Header header;
     private long nextIndex;
     private long offset = Header.BYTES;
+    private boolean isTorn;
 
     private Reader(LogFile file, InputStream in) throws IOException {
       this.path = file.path();
@@ -92,7 +93,8 @@ record LogFile(Path path, long firstIndex) {
     /**
      * Reads and verifies the next record.
      *
-     * @return null at the end of the file, or if the record is incomplete
+     * @return null at the end of the file, or if the last record is short or {@linkplain TornRecord
+     *     torn}
      * @throws DamagedLogException if the record is corrupt
      */
     @Nullable LogRecord next() throws IOException {
@@ -101,9 +103,10 @@ record LogFile(Path path, long firstIndex) {
         return incomplete();
       }
       Frame frame = Frame.decode(start);
-      if (!LogFormat.isIntact(start)
-          || frame.bodyBytes() < LogFormat.CHECKSUM_BYTES
-          || frame.bodyBytes() > Frame.MAX_BODY_BYTES) {
+      if (!LogFormat.isFrame(start)) {
+        if (TornRecord.lacksFrame(start, offset, in)) {
+          return torn();
+        }
         throw damaged("has an invalid frame");
       }
       if (frame.firstIndex() != nextIndex) {
@@ -114,11 +117,27 @@ record LogFile(Path path, long firstIndex) {
         return incomplete();
       }
       if (!LogFormat.isIntact(body)) {
+        if (TornRecord.lacksBody(body, offset + Frame.BYTES, in)) {
+          return torn();
+        }
         throw damaged("has a wrong checksum");
       }
       nextIndex = frame.lastIndex() + 1;
       offset += Frame.BYTES + body.length;
       return new LogRecord(frame, body);
+    }
+
+    /**
+     * Describes the torn record at which {@link #next} has ended; null if it has met none. Unlike a
+     * short record, it cannot be an append that is still running.
+     */
+    @Nullable String tear() {
+      return isTorn ? damaged("is torn, as after a power failure").getMessage() : null;
+    }
+
+    private @Nullable LogRecord torn() throws DamagedLogException {
+      isTorn = true;
+      return incomplete();
     }
 
     /** A file is created with its first record, so only a later one can be in progress. */

@@ -123,6 +123,19 @@ final class LogFormat {
     return ByteBuffer.wrap(part).getInt(part.length - CHECKSUM_BYTES) == checksum(part);
   }
 
+  /** Returns whether {@link Frame#BYTES} bytes are an intact frame with a valid length. */
+  static boolean isFrame(byte[] part) {
+    int bodyBytes = Frame.decode(part).bodyBytes();
+    return bodyBytes >= CHECKSUM_BYTES && bodyBytes <= Frame.MAX_BODY_BYTES && isIntact(part);
+  }
+
+  /** Returns whether a part ends with the start of its checksum, or none of it, and then zeros. */
+  static boolean endsInZeros(byte[] part) {
+    int stored = ByteBuffer.wrap(part).getInt(part.length - CHECKSUM_BYTES);
+    int zeroBits = Integer.numberOfTrailingZeros(stored) / Byte.SIZE * Byte.SIZE;
+    return stored == 0 || (zeroBits > 0 && (stored ^ checksum(part)) >>> zeroBits == 0);
+  }
+
   @SuppressWarnings("ByteBufferBackingArray") // Each part is allocated with its exact size.
   private static byte[] withChecksum(ByteBuffer part) {
     return part.putInt(checksum(part.array())).array();

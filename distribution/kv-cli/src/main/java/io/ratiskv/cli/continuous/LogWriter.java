@@ -36,6 +36,7 @@ final class LogWriter {
   private boolean continuesFile;
 
   private boolean endsInDamage;
+  private boolean endsInTear;
   private long fileBytes;
   private long fileStartNanos;
 
@@ -90,6 +91,11 @@ final class LogWriter {
       for (LogRecord found = reader.next(); found != null; found = reader.next()) {
         count(found.entries(), found.frame().version());
       }
+      String tear = reader.tear();
+      if (tear != null) {
+        endsInTear = true;
+        warnings.accept(tear + "; copying the entries from there on again");
+      }
     } catch (DamagedLogException e) {
       endsInDamage = true;
       warnings.accept(e.getMessage() + "; copying the entries from there on again");
@@ -99,6 +105,11 @@ final class LogWriter {
   /** Returns whether a replay to the end fails, until the next file supersedes a corrupt record. */
   boolean endsInDamage() {
     return endsInDamage;
+  }
+
+  /** Returns whether the last file ends in a torn record, which a replay ignores. */
+  boolean endsInTear() {
+    return endsInTear;
   }
 
   /** Returns the last entry on disk that has data; null if there is none. */
@@ -188,6 +199,7 @@ final class LogWriter {
     file = path;
     continuesFile = true;
     endsInDamage = false;
+    endsInTear = false;
     fileBytes = Header.BYTES;
     fileStartNanos = clock.nanos();
     fileMillis = 0;

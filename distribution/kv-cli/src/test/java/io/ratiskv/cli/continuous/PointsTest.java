@@ -10,9 +10,13 @@ import io.ratiskv.cli.Run;
 import io.ratiskv.ratis.storage.OfflineData;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -268,6 +272,53 @@ class PointsTest {
         assertThat(cluster.exportError()).contains(file + " is corrupt");
       }
     }
+  }
+
+  @Test
+  void aLastRecordWithoutSomeOfItsSectorsIsIgnoredUnlessAnotherRecordFollows() throws IOException {
+    cluster.write(put("a", "1"));
+    Path file = cluster.logFile(2);
+    int start = (int) Files.size(file);
+    cluster.write(put("b", new BigInteger(12_000, new Random(1)).toString()));
+    int end = (int) Files.size(file);
+    cluster.write(put("c", "3"));
+    byte[] whole = Files.readAllBytes(file);
+
+    for (int subset = 1; subset < 1 << (end + 511) / 512; subset++) {
+      byte[] stored = whole.clone();
+      for (int at = start; at < end; at++) {
+        stored[at] = (subset >> at / 512 & 1) == 0 ? stored[at] : 0;
+      }
+      Files.write(file, stored);
+      assertThat(cluster.exportError()).as("subset %d", subset).contains(file + " is corrupt");
+      Files.write(file, Arrays.copyOf(stored, end));
+      assertThat(cluster.export()).as("subset %d", subset).isEqualTo("a=1");
+    }
+  }
+
+  @Test
+  void aLastRecordThatEndsInZerosIsIgnoredAndTheBackupContinuesFromThere() throws IOException {
+    cluster.write(put("a", "1"));
+    Path file = cluster.logFile(2);
+    int start = (int) Files.size(file);
+    cluster.write(put("a", "2"));
+    byte[] whole = Files.readAllBytes(file);
+    for (int length = whole.length - 4; length >= start; length--) {
+      Files.write(file, Arrays.copyOf(Arrays.copyOf(whole, length), 4096));
+      assertThat(cluster.export()).as("%d bytes", length).isEqualTo("a=1");
+    }
+
+    List<String> warnings = new ArrayList<>();
+    LogWriter resumed =
+        LogWriter.resume(
+            BackupDirectory.list(directory), Recording.EPOCH, BackupClock.SYSTEM, warnings::add);
+    assertThat(resumed.last().index()).isEqualTo(2);
+    assertThat(resumed.endsInDamage()).isFalse();
+    resumed.append(Recording.EPOCH, cluster.log.subList(2, 3), cluster.state.version());
+
+    assertThat(warnings).singleElement().asString().contains("is torn");
+    assertThat(cluster.export()).isEqualTo("a=2");
+    assertThat(cluster.kv("offline verify").out()).contains("whole");
   }
 
   @Test

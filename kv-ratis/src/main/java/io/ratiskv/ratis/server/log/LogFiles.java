@@ -6,14 +6,10 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
-import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.server.metrics.SegmentedRaftLogMetrics;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,28 +44,10 @@ public final class LogFiles {
     log = server.getRaftStorage().getStorageDir().getCurrentDir().toPath();
     groupKey = key(group);
     // A segment can be replaced before the first periodic check, or closed before the next one.
-    around("StartLogSegment", () -> {}, this::findLoss);
-    around("FinalizeLogSegment", this::checkBeforeRoll, () -> {});
+    LogTasks tasks = new LogTasks(server.getRaftLog());
+    tasks.around(LogTasks.Kind.START, () -> {}, this::findLoss);
+    tasks.around(LogTasks.Kind.FINALIZE, this::checkBeforeRoll, () -> {});
     var unused = findLoss();
-  }
-
-  /** Runs code around each task of one class. Ratis has no other hook than the task's timer. */
-  @SuppressWarnings("unchecked") // The cast matches the declared type of the field.
-  private void around(String task, Runnable before, Runnable after) {
-    var metrics = (SegmentedRaftLogMetrics) RatisInternals.get(worker, "raftLogMetrics");
-    Timekeeper timer =
-        metrics.getRegistry().timer("%sExecutionTime".formatted(task.toLowerCase(Locale.ROOT)));
-    ((Map<Class<?>, Timekeeper>) RatisInternals.get(metrics, "taskClassTimers"))
-        .put(
-            RatisInternals.nestedClass(worker, task),
-            () -> {
-              before.run();
-              Timekeeper.Context timing = timer.time();
-              return () -> {
-                after.run();
-                return timing.stop();
-              };
-            });
   }
 
   private void checkBeforeRoll() {

@@ -22,7 +22,7 @@ public final class LogWorkarounds implements LogListener {
   private volatile @Nullable PurgedSegments segments;
 
   /**
-   * Installs both, and {@link CacheEviction}, in a server. Idempotent.
+   * Installs both, {@link CacheEviction} and {@link DirectorySyncs} in a server. Idempotent.
    *
    * @throws IllegalStateException if the log is not open yet, or a field is not accessible
    */
@@ -32,12 +32,13 @@ public final class LogWorkarounds implements LogListener {
     CacheEviction.attach(server.getRaftLog());
     if (server.getStateMachine() instanceof KvStateMachine machine) {
       backlog(machine).attach(server);
-      ((LogWorkarounds) machine.logListener()).attachPurges(server);
+      ((LogWorkarounds) machine.logListener()).attachFiles(server);
     }
   }
 
-  private synchronized void attachPurges(RaftServer.Division server) {
+  private synchronized void attachFiles(RaftServer.Division server) {
     if (segments == null) {
+      new DirectorySyncs(server).attach();
       File directory = server.getRaftStorage().getStorageDir().getCurrentDir();
       segments = new PurgedSegments(directory, server.getRaftLog()::purge);
     }

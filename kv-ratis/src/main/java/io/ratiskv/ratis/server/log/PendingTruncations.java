@@ -52,7 +52,7 @@ public class PendingTruncations implements StateMachine.DataApi {
       Object logWorker = requireNonNull(RatisInternals.read(log.getClass(), "fileLogWorker", log));
       RatisInternals.<RaftLogIndex>wrap(
           logWorker.getClass(), "flushIndex", logWorker, FlushIndex::new);
-      FailedTruncations.watch(logWorker, executions::get, events);
+      FailedTruncations.watch(log, executions::get, events);
       isAttached = true;
     } catch (ReflectiveOperationException | RuntimeException e) {
       throw new IllegalStateException(

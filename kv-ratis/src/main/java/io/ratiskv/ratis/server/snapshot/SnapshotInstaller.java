@@ -2,15 +2,14 @@ package io.ratiskv.ratis.server.snapshot;
 
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.server.log.ApplyingThread;
+import io.ratiskv.ratis.server.log.DirectorySyncs;
 import io.ratiskv.ratis.server.log.FailedTruncations;
 import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.ratis.server.settings.Timeouts;
 import io.ratiskv.statemachine.KvStateMachine;
-import io.ratiskv.statemachine.runtime.DurableFiles;
 import java.io.File;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
@@ -170,9 +169,7 @@ public final class SnapshotInstaller {
     }
     if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
       lastInstalled = last;
-      // Ratis has renamed the snapshot's directory into this one.
-      Path group = server.getRaftStorage().getStorageDir().getRoot().toPath();
-      DurableFiles.forceDirectory(group);
+      new DirectorySyncs(server).afterInstall();
     }
     return reply;
   }
