@@ -28,6 +28,40 @@ import org.slf4j.LoggerFactory;
  * setting whenever a configuration has none of the configured addresses.
  *
  * <p>Thread-safe. Only {@link #of} resolves host names.
+ *
+ * <h2>Limits of the detection</h2>
+ *
+ * <p>The detection of copies is a safety net. A copy, and a server whose setting is outdated and
+ * spelled differently, can have the same inputs, so a further rule would only move an exception.
+ * These copies are not recognized, and they or their clients can overwrite the original's data:
+ *
+ * <ul>
+ *   <li>A copy that keeps its addresses, for example a cloned VM that can reach the original.
+ *   <li>A copy that its original calls, even briefly, for example because a host name of the
+ *       original points to it.
+ *   <li>A copy whose setting keeps any address of the original, if it starts while its own original
+ *       is down or unreachable.
+ *   <li>A copy whose setting lacks a member, if it starts while its old or new host name does not
+ *       resolve. It cannot tell a move from another spelling then, so it uses stored addresses.
+ *   <li>A copy whose other servers still call it by its old peer name, if it spells that address
+ *       differently and starts while its names do not resolve.
+ *   <li>A copy on a host that resolves the server's old name to its new address, if the setting
+ *       lacks a member or another member's name does not resolve.
+ *   <li>A copy whose hosts resolve the old names of all members to the copy. It gives those names
+ *       to its clients, for which they may lead to the original.
+ *   <li>A copy that runs a release before 0.12.0, even after a rollback, unless a membership change
+ *       has stored its new addresses.
+ *   <li>A copy of one member whose setting names each other member by a second address, for example
+ *       in another network.
+ *   <li>A copy of one member of a cluster that has moved, if no other member responds, or if only
+ *       the peer addresses changed. The next membership change ends that.
+ *   <li>Any copy, for a client or a load balancer that has addresses of both clusters.
+ * </ul>
+ *
+ * <p>A real move is missed if another member's old name is an alias for its new address when this
+ * server starts. The server then uses the stored addresses, and its calls can refute the move for
+ * the others. A membership change that such a server leads stores the old addresses again. The
+ * manual therefore ends a move with a membership change, and allows aliases only afterwards.
  */
 public final class AddressBook {
   /** Always uses the stored addresses. For a server that has no {@code servers} setting. */
