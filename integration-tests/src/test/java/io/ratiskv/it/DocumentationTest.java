@@ -18,6 +18,7 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -41,6 +42,9 @@ class DocumentationTest {
 
   /** Matches test class names. Requiring a lowercase letter excludes {@code QUIT}. */
   private static final Pattern TEST = Pattern.compile("`(\\w*[a-z]\\w*(?:Test|IT))\\b");
+
+  /** Matches a row of a table, except its header. The group is the first cell. */
+  private static final Pattern ROW = Pattern.compile("(?m)^\\| ([^|]+) \\|.*$(?!\\n\\|-)");
 
   private static final Pattern WORD = Pattern.compile("[A-Z]\\w+");
 
@@ -115,6 +119,24 @@ class DocumentationTest {
         .filter(path -> !path.contains("/target") && !Files.exists(ROOT.resolve(path)))
         .forEach(unknown::add);
     assertThat(unknown).as("named in %s, but not there", page).isEmpty();
+  }
+
+  @Test
+  void everyFailureOnThePageOfGuaranteesHasARowInTheTableOfTests() throws IOException {
+    String page = Files.readString(ROOT.resolve("docs/guarantees.md"));
+    List<String> failures =
+        found(ROW, 1, section(page, "What happens if something fails")).stream()
+            .map(failure -> "[" + failure + "](#what-happens-if-something-fails)")
+            .toList();
+
+    assertThat(failures).isNotEmpty().isSubsetOf(found(ROW, 1, section(page, "Tests")));
+  }
+
+  /** Returns the text between a second-level heading and the next one. */
+  private static String section(String page, String heading) {
+    String[] parts = page.split("\n## " + Pattern.quote(heading) + "\n", 2);
+    assertThat(parts).as("the section %s", heading).hasSize(2);
+    return parts[1].split("\n## ", 2)[0];
   }
 
   private static Set<String> found(Pattern pattern, int group, String text) {
