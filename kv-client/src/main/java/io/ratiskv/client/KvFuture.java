@@ -49,9 +49,14 @@ public final class KvFuture<T> extends CompletableFuture<T> {
    * expires, so that the ID can still be resolved.
    */
   public Optional<RequestId> requestId() {
-    return call instanceof PendingWrite write
-        ? Optional.ofNullable(write.idForResolve()).map(RequestId::of)
-        : Optional.empty();
+    if (!(call instanceof PendingWrite write)) {
+      return Optional.empty();
+    }
+    if (write.id() == null && !isDone()) {
+      // The write may be waiting only for the network thread.
+      engine.flush();
+    }
+    return Optional.ofNullable(write.idForResolve()).map(RequestId::of);
   }
 
   /**
