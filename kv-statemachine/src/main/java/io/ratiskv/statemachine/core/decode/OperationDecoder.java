@@ -39,6 +39,9 @@ public final class OperationDecoder {
   private final ByteString encoded;
   private final CodedInputStream in;
 
+  /** Reused for the operations of the batch, because a builder is larger than its operation. */
+  private final Operation.Builder outerFields = Operation.newBuilder();
+
   /** The feature level to decode for. Anything that needs a higher level is treated as unknown. */
   private final int level;
 
@@ -206,13 +209,15 @@ public final class OperationDecoder {
 
   /** Checks a running count, which the error reports as a lower bound. */
   private static void checkCount(String what, int count, int limit) throws MalformedException {
-    MalformedException.check(Code.TOO_MANY_OPERATIONS, what + ", at least", count, limit);
+    if (count > limit) {
+      throw new MalformedException(Code.TOO_MANY_OPERATIONS, what + ", at least", count, limit);
+    }
   }
 
   /** Reads the next length-prefixed operation. */
   private Operation operation(boolean inTransaction) throws MalformedException, IOException {
     int outer = in.pushLimit(in.readRawVarint32());
-    Operation.Builder fields = Operation.newBuilder();
+    Operation.Builder fields = inTransaction ? Operation.newBuilder() : outerFields.clear();
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
         case Operation.KIND_FIELD_NUMBER << 3 -> fields.setKindValue(in.readEnum());
