@@ -1,4 +1,5 @@
 # Cases for "promtool test rules"; the script "run" checks that each alert has one that fires and one that stays quiet.
+# generate.py adds a failing program of another job to each case.
 # The clock starts at 0. "1+0x30" stands for 31 samples of 1.
 # A quiet case asserts that its alert has not fired at any time.
 rule_files: [../alerts.yml]
