@@ -5,11 +5,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.client.internal.net.TlsFailures;
+import io.ratiskv.protocol.FreePorts;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.time.Duration;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.NotSslRecordException;
 import org.junit.jupiter.api.Test;
@@ -19,7 +25,8 @@ class TlsFailuresTest {
   void aPlaintextClientReportsThatTheServerMayExpectTls() throws IOException {
     // Like a TLS server that receives plaintext, this server closes each connection.
     try (ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-      Thread hangingUp = new Thread(() -> hangUp(server));
+      Queue<Integer> firstBytes = new ConcurrentLinkedQueue<>();
+      Thread hangingUp = new Thread(() -> hangUp(server, firstBytes));
       hangingUp.setDaemon(true);
       hangingUp.start();
       String endpoint = "127.0.0.1:" + server.getLocalPort();
@@ -37,20 +44,45 @@ class TlsFailuresTest {
             .hasMessageContaining("If it expects TLS")
             .hasRootCauseInstanceOf(IOException.class);
       }
+      // The HTTP/2 preface, or the end of the stream if the client timed out before sending it.
+      assertThat(firstBytes).contains((int) 'P').isSubsetOf((int) 'P', -1);
     }
   }
 
-  private static void hangUp(ServerSocket server) {
-    try {
-      while (true) {
-        try (Socket socket = server.accept()) {
-          // Expect the HTTP/2 preface, or end of stream if the client timed out before sending it.
-          assertThat(socket.getInputStream().read()).isIn((int) 'P', -1);
-        }
+  private static void hangUp(ServerSocket server, Queue<Integer> firstBytes) {
+    while (!server.isClosed()) {
+      try (Socket socket = server.accept()) {
+        firstBytes.add(socket.getInputStream().read());
+      } catch (IOException e) {
+        // The client has reset the connection, or the test has closed the server socket.
       }
-    } catch (IOException e) {
-      // The test has closed the server socket.
     }
+  }
+
+  @Test
+  void aResetConnectionSuggestsTlsInEveryLanguage() {
+    for (IOException reset :
+        List.of(
+            new SocketException("Connection reset"),
+            new IOException("Connection reset by peer"),
+            new IOException("Conexión reinicializada por la máquina remota"))) {
+      assertThat(TlsFailures.mismatch(ioFailure(reset), false)).contains("If it expects TLS");
+      assertThat(TlsFailures.mismatch(ioFailure(reset), true)).isNull();
+    }
+  }
+
+  @Test
+  void aFailedConnectDoesNotSuggestTls() {
+    try (KvAdmin admin = KvAdmin.withTimeout(Duration.ofSeconds(10))) {
+      assertThatThrownBy(() -> admin.status("127.0.0.1:" + FreePorts.next()))
+          .hasRootCauseInstanceOf(ConnectException.class)
+          .hasMessageNotContaining("TLS");
+    }
+  }
+
+  /** Returns the status with which gRPC reports a failure of the socket. */
+  private static Status ioFailure(IOException cause) {
+    return Status.UNAVAILABLE.withDescription("io exception").withCause(cause);
   }
 
   @Test

@@ -51,6 +51,15 @@ public enum Tool {
     }
   },
 
+  /** Running programs in Spanish. */
+  TRANSLATIONS("libc-l10n, the translations of the C library") {
+    @Override
+    boolean look() {
+      return Files.isDirectory(BUILT_IN_LOCALE)
+          && Files.exists(Path.of("/usr/share/locale/es/LC_MESSAGES/libc.mo"));
+    }
+  },
+
   /** Making wall clocks jump. */
   FAKETIME("libfaketime") {
     @Override
@@ -71,6 +80,9 @@ public enum Tool {
       }
     }
   };
+
+  /** The data of {@code C.UTF-8}, which comes with the C library. */
+  static final Path BUILT_IN_LOCALE = Path.of("/usr/lib/locale/C.utf8");
 
   private static final Logger LOG = LoggerFactory.getLogger(Tool.class);
 

@@ -10,6 +10,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.Pipe;
 import java.nio.charset.Charset;
 import java.util.Locale;
 import java.util.Map;
@@ -130,10 +132,29 @@ public record Shell(
       try {
         out.write(bytes, offset, length);
       } catch (IOException e) {
-        // Java has no exception type for a broken pipe, so match the message. Linux: "Broken pipe".
-        // Windows: "The pipe is being closed".
-        isReaderGone = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT).contains("pipe");
+        isReaderGone = isBrokenPipe(String.valueOf(e.getMessage()));
         throw e;
+      }
+    }
+
+    /**
+     * Java has no exception type for a broken pipe, and the C library translates the message. So
+     * this breaks another pipe, and compares the messages.
+     */
+    private static boolean isBrokenPipe(String message) {
+      // On Windows, a Pipe is a pair of sockets. The message there is "The pipe is being closed".
+      if (message.toLowerCase(Locale.ROOT).contains("pipe")) {
+        return true;
+      }
+      try {
+        Pipe pipe = Pipe.open();
+        try (Pipe.SinkChannel sink = pipe.sink()) {
+          pipe.source().close();
+          sink.write(ByteBuffer.allocate(1));
+        }
+        return false;
+      } catch (IOException e) {
+        return message.equals(e.getMessage());
       }
     }
   }

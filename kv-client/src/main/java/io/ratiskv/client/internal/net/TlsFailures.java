@@ -1,5 +1,7 @@
 package io.ratiskv.client.internal.net;
 
+import java.io.IOException;
+import java.net.SocketException;
 import java.security.cert.CertificateException;
 import java.util.Locale;
 import javax.net.ssl.SSLException;
@@ -51,10 +53,24 @@ public final class TlsFailures {
       }
     }
     // A TLS server closes a plaintext connection without a response, but so does a crashing server.
-    String text = status.getDescription() + " " + status.getCause();
-    return !hasTls && (text.startsWith("Network closed") || text.contains("Connection reset"))
+    return !hasTls && isClosedByServer(status)
         ? "the server closed the connection. If it expects TLS, configure TLS for this client"
         : null;
+  }
+
+  /**
+   * Returns whether an established connection was closed or reset. The descriptions are gRPC's own.
+   * The message of the cause is of no use, because the C library translates it.
+   */
+  private static boolean isClosedByServer(Status status) {
+    String description = String.valueOf(status.getDescription());
+    Throwable cause = status.getCause();
+    // A failed read or write has exactly one of these types, and a failed connect has a subclass.
+    return description.startsWith("Network closed")
+        || (description.startsWith("io exception")
+            && cause != null
+            && (cause.getClass() == SocketException.class
+                || cause.getClass() == IOException.class));
   }
 
   /**
