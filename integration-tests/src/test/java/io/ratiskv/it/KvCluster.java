@@ -82,7 +82,7 @@ public final class KvCluster
     this.segmentBytes = segmentBytes;
   }
 
-  static KvCluster of(int servers) {
+  public static KvCluster of(int servers) {
     return of(servers, SnapshotPolicy.DEFAULT, 1 << 20);
   }
 
@@ -102,7 +102,7 @@ public final class KvCluster
   }
 
   /** Keeps the leader in office through a pause of the machine, for tests that need no election. */
-  KvCluster withStableLeader() {
+  public KvCluster withStableLeader() {
     return withElectionTimeouts(Duration.ofSeconds(5), Duration.ofSeconds(7));
   }
 

@@ -17,6 +17,7 @@ import io.ratiskv.testing.Slow;
 import io.ratiskv.testing.TestSeed;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -164,18 +165,22 @@ class TlsIT {
     return Wire.get(port, path, files.path(name + ".crt"), files.path(name + ".key"));
   }
 
-  /** Each stalled handshake occupies an HTTP server thread, for a few seconds at most. */
+  /** The server closes a stalled handshake after 10 s, so a later response would prove nothing. */
   @Test
   void stalledHandshakesDoNotBlockTheHttpPort() throws IOException {
     int port = servers.httpPort(servers.leader());
     List<Socket> stalled = new ArrayList<>();
     try {
-      for (int i = 0; i < 16; i++) {
+      // More than the port has threads, and fewer than it admits connections.
+      for (int i = 0; i < 100; i++) {
         stalled.add(Wire.stall(port));
       }
-      Eventually.until(
-          "the HTTP port answers",
-          () -> Wire.get(port, "/livez", null, null).startsWith("HTTP/1.1 200 "));
+      assertThat(Wire.get(port, "/livez", null, null)).startsWith("HTTP/1.1 200 ");
+      for (Socket socket : stalled) {
+        socket.setSoTimeout(1);
+        assertThatThrownBy(() -> socket.getInputStream().read(), "a stalled handshake has ended")
+            .isInstanceOf(SocketTimeoutException.class);
+      }
     } finally {
       for (Socket socket : stalled) {
         socket.close();
