@@ -2,6 +2,7 @@ package io.ratiskv.client;
 
 import io.ratiskv.client.CallListener.End;
 import io.ratiskv.client.CallListener.Kind;
+import io.ratiskv.internal.ApplicationCode;
 import io.ratiskv.internal.ClientLog;
 import org.jspecify.annotations.Nullable;
 
@@ -54,7 +55,8 @@ final class CallReport {
   private static void safely(String type, Runnable callback) {
     try {
       callback.run();
-    } catch (RuntimeException | Error e) {
+    } catch (Throwable e) {
+      ApplicationCode.restoreInterrupt(e);
       LOG.warn("A " + type + " threw an exception", e);
     }
   }

@@ -2,6 +2,7 @@ package io.ratiskv.client;
 
 import static java.util.Objects.requireNonNull;
 
+import io.ratiskv.internal.ApplicationCode;
 import java.lang.invoke.MethodType;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -39,7 +40,7 @@ public interface Codec<T> {
    */
   default T decode(byte[] bytes, String key) {
     try {
-      return requireNonNull(decode(bytes));
+      return requireNonNull(ApplicationCode.call(() -> decode(bytes)));
     } catch (RuntimeException e) {
       throw new DecodingException(key, typeName(), bytes.length, e);
     }

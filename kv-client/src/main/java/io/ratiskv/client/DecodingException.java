@@ -38,7 +38,7 @@ public final class DecodingException extends RuntimeException {
     this.failure = failure;
   }
 
-  /** Names the parser's own exception. A codec must wrap that one if it is checked. */
+  /** Names the parser's own exception. That one is wrapped if it is checked. */
   private static String parserException(RuntimeException failure) {
     return requireNonNullElse(failure.getCause(), failure).getClass().getSimpleName();
   }
@@ -53,7 +53,10 @@ public final class DecodingException extends RuntimeException {
     return typeName;
   }
 
-  /** Returns the exception that the codec threw. Its message may contain the stored value. */
+  /**
+   * Returns the exception that the codec threw. Its message may contain the stored value. If the
+   * codec threw a checked exception, as Kotlin code can, that is the cause of the returned one.
+   */
   public RuntimeException failure() {
     return failure;
   }

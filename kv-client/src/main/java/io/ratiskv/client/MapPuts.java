@@ -1,6 +1,7 @@
 package io.ratiskv.client;
 
 import io.ratiskv.client.CallListener.Kind;
+import io.ratiskv.internal.ApplicationCode;
 import io.ratiskv.protocol.v1.Transaction;
 import java.util.List;
 import java.util.Map;
@@ -48,10 +49,11 @@ final class MapPuts {
         V before;
         try {
           before = decoder.apply(previous.value);
-        } catch (RuntimeException e) {
+        } catch (Throwable e) {
           if (reads) {
             throw e;
           }
+          ApplicationCode.restoreInterrupt(e);
           // The expected value may never be stored, so read the real one.
           continue;
         }

@@ -1,5 +1,6 @@
 package io.ratiskv.client;
 
+import io.ratiskv.internal.ApplicationCode;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -83,7 +84,7 @@ final class MapWatch<K, V> implements WatchListener {
 
   private ByteString encoded(K key, Entry entry) {
     try {
-      ByteString encoded = ByteString.copyFrom(store.encodeKey(key));
+      ByteString encoded = ByteString.copyFrom(ApplicationCode.call(() -> store.encodeKey(key)));
       return encoded.equals(entry.keyBytes()) ? entry.keyBytes() : encoded;
     } catch (RuntimeException e) {
       // A map that is only watched needs no working encoder.

@@ -124,7 +124,7 @@ final class OpenWatch implements Watch {
       } catch (MirrorEntries.Mismatch e) {
         LOG.warn("A mirror loads its state again, because {}", e.getMessage());
         call.reloadState();
-      } catch (RuntimeException | Error e) {
+      } catch (Throwable e) {
         close();
         String text = "the listener of a watch threw " + e;
         end(new ListenerFailedException(new KvException.Reason(text, Outcome.NOT_APPLIED, e)));

@@ -35,7 +35,7 @@ final class ScanSubscription implements Flow.Subscription {
   void begin() {
     try {
       subscriber.onSubscribe(this);
-    } catch (RuntimeException | Error e) {
+    } catch (Throwable e) {
       cancel();
       throw e;
     }
@@ -97,7 +97,7 @@ final class ScanSubscription implements Flow.Subscription {
   private void pass(Entry entry) {
     try {
       subscriber.onNext(entry);
-    } catch (RuntimeException | Error e) {
+    } catch (Throwable e) {
       // A subscriber that throws receives no further signals.
       cancel();
       throw e;

@@ -89,7 +89,7 @@ final class LogQueue {
     for (Runnable line = next(); line != null; line = next()) {
       try {
         line.run();
-      } catch (RuntimeException | Error e) {
+      } catch (Throwable e) {
         Thread writer = Thread.currentThread();
         writer.getUncaughtExceptionHandler().uncaughtException(writer, e);
       }

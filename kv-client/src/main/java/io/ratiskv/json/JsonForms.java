@@ -1,5 +1,6 @@
 package io.ratiskv.json;
 
+import io.ratiskv.internal.ApplicationCode;
 import java.util.Arrays;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -55,7 +56,7 @@ record JsonForms<T>(
 
   private static <A, R> @Nullable R attempt(Function<A, R> function, A argument) {
     try {
-      return function.apply(argument);
+      return ApplicationCode.call(() -> function.apply(argument));
     } catch (RuntimeException e) {
       return null;
     }

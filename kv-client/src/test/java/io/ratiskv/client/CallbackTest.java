@@ -101,6 +101,25 @@ class CallbackTest {
   }
 
   @Test
+  void aTaskRunsOnceIfTheExecutorQueuesItAndThenThrows() {
+    Queue<Runnable> queued = new ConcurrentLinkedQueue<>();
+    AtomicInteger runs = new AtomicInteger();
+    try (AsyncKvClient client =
+        Harness.scripted(transport)
+            .callbackExecutor(
+                task -> {
+                  queued.add(task);
+                  throw new Error("unable to create a thread");
+                })
+            .buildAsync()) {
+      client.callbackExecutor().execute(runs::incrementAndGet);
+      await().until(() -> runs.get() == 1);
+      queued.forEach(Runnable::run);
+      assertThat(runs).hasValue(1);
+    }
+  }
+
+  @Test
   void aStalledExecutorCausesBackpressureOnlyWhenTooManyValuesAreUndelivered() {
     Queue<Runnable> stalled = new ConcurrentLinkedQueue<>();
     try (AsyncKvClient client =

@@ -1,10 +1,13 @@
 package io.ratiskv.internal;
 
+import static io.ratiskv.testing.Undeclared.raise;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.io.IOException;
 import java.lang.ref.WeakReference;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -30,6 +33,19 @@ class LogQueueTest {
     await().until(dropped::isDone);
     assertThat(dropped).isCompletedWithValue(5L);
     assertThat(written).isEqualTo(IntStream.range(0, LogQueue.MAX_LINES).boxed().toList());
+  }
+
+  @Test
+  void linesAreWrittenAfterAnAppenderHasThrownACheckedException() {
+    LogQueue queue = new LogQueue(dropped -> {});
+    CompletableFuture<Void> written = new CompletableFuture<>();
+    queue.add(
+        () -> {
+          throw raise(new IOException("expected by the test"));
+        });
+    queue.add(() -> written.complete(null));
+
+    assertThat(written).succeedsWithin(Duration.ofSeconds(15));
   }
 
   @Test

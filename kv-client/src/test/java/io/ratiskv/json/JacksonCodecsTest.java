@@ -1,18 +1,24 @@
 package io.ratiskv.json;
 
+import static io.ratiskv.testing.Undeclared.raise;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.ratiskv.client.Codec;
 import io.ratiskv.client.DecodingException;
 import java.lang.reflect.Type;
+import java.text.ParseException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -96,6 +102,24 @@ class JacksonCodecsTest {
   /** Adds a property that a strict mapper rejects when it reads a {@link Line}. */
   public static class NotedLine extends Line {
     public String note = "ripe";
+  }
+
+  @Test
+  void aDeserializerThatThrowsACheckedExceptionDoesNotFailAWrite() {
+    JsonDeserializer<Line> failing =
+        new JsonDeserializer<>() {
+          @Override
+          public Line deserialize(JsonParser parser, DeserializationContext context) {
+            throw raise(new ParseException("expected by the test", 0));
+          }
+        };
+    ObjectMapper mapper =
+        new ObjectMapper().registerModule(new SimpleModule().addDeserializer(Line.class, failing));
+
+    // The codec tries to read the JSON, because the value's class is not the declared one.
+    assertThat(Jackson2Codec.of(mapper, Line.class).encode(new NotedLine()))
+        .asString()
+        .contains("pears");
   }
 
   record Cart(List<Item> items) {}

@@ -136,8 +136,10 @@ final class Supervisor implements AutoCloseable {
   /**
    * Changes the state, and notifies the listener unless the failure repeats the last one: a disk
    * may be full for hours.
+   *
+   * @throws InterruptedException if the listener failed and the supervisor was closed
    */
-  private void announce(MemberFailure failure) {
+  private void announce(MemberFailure failure) throws InterruptedException {
     become(failure.isFinal() ? State.ENDED : State.STOPPED, failure.message());
     if (failure.message().equals(lastReported)) {
       return;
@@ -145,8 +147,10 @@ final class Supervisor implements AutoCloseable {
     lastReported = failure.message();
     try {
       listener.accept(failure);
-    } catch (RuntimeException | OutOfMemoryError e) {
+    } catch (Throwable e) {
       LOG.error("The onFailure listener threw an exception while handling: {}", failure, e);
+      // The listener may have consumed the interrupt of close().
+      checkOpen();
     }
   }
 

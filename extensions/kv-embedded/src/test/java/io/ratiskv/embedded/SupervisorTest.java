@@ -1,5 +1,6 @@
 package io.ratiskv.embedded;
 
+import static io.ratiskv.testing.Undeclared.raise;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -121,6 +123,30 @@ class SupervisorTest {
     member.complete(Supervisor.start("n1", broken, failure -> member.join().close()));
     // The timeout is shorter than the restart delay.
     await().atMost(Duration.ofSeconds(4)).until(() -> member.join().status().equals("closed"));
+  }
+
+  @Test
+  void aCloseThatInterruptsTheFailureListenerEndsTheMember() throws Exception {
+    Supervisor.Starter broken =
+        (fatal, status) -> {
+          servers.add(fatal);
+          throw new IOException("no disk");
+        };
+    Consumer<MemberFailure> blocking =
+        failure -> {
+          failures.add(failure);
+          try {
+            new CountDownLatch(1).await();
+          } catch (InterruptedException e) {
+            throw raise(e);
+          }
+        };
+    Supervisor member = Supervisor.start("n1", broken, blocking);
+    try (member) {
+      assertThat(failures.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isNotNull();
+    }
+    assertThat(member.status()).isEqualTo("closed");
+    assertThat(servers).as("starts").hasSize(1);
   }
 
   private void fail(Fatal.Reason reason, String message, Throwable cause)

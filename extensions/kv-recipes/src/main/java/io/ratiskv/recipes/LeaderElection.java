@@ -144,13 +144,13 @@ public final class LeaderElection implements AutoCloseable {
   }
 
   /**
-   * Calls the listener, and wraps its {@link KvException}s. They may come from another client, and
-   * must not be mistaken for failures of the election.
+   * Calls the listener, and wraps what it throws. A {@link KvException} of another client, or an
+   * {@link InterruptedException}, must not be mistaken for a failure or the end of the election.
    */
   private static void notifyListener(Runnable call) {
     try {
       call.run();
-    } catch (KvException e) {
+    } catch (Throwable e) {
       throw new IllegalStateException("the listener threw an exception", e);
     }
   }

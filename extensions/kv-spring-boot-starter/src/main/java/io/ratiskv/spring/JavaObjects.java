@@ -1,5 +1,6 @@
 package io.ratiskv.spring;
 
+import io.ratiskv.internal.ApplicationCode;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -70,7 +71,7 @@ final class JavaObjects {
       return null;
     }
     try {
-      return custom.deserialize(value.bytes());
+      return ApplicationCode.call(() -> custom.deserialize(value.bytes()));
     } catch (RuntimeException | LinkageError e) {
       warnUnreadable(describe(e));
       LOG.debug("Deserialization failed", e);
@@ -97,7 +98,8 @@ final class JavaObjects {
       byte[] bytes = buffer.toByteArray();
       check.accept(deserialize(bytes));
       return bytes;
-    } catch (IOException | ClassNotFoundException | RuntimeException | StackOverflowError e) {
+    } catch (Exception | StackOverflowError e) {
+      ApplicationCode.restoreInterrupt(e);
       throw new IllegalArgumentException("Cannot store the object: " + describe(e), e);
     }
   }
@@ -105,12 +107,8 @@ final class JavaObjects {
   /** Deserializes an object; returns null if that fails, for example because its class changed. */
   @Nullable Object read(byte[] bytes) {
     try {
-      return deserialize(bytes);
-    } catch (IOException
-        | ClassNotFoundException
-        | RuntimeException
-        | LinkageError
-        | StackOverflowError e) {
+      return ApplicationCode.call(() -> deserialize(bytes));
+    } catch (RuntimeException | LinkageError | StackOverflowError e) {
       warnUnreadable(describe(e));
       LOG.debug("Deserialization failed", e);
       return null;

@@ -3,6 +3,7 @@ package io.ratiskv.spring;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.KvClient;
+import io.ratiskv.internal.ApplicationCode;
 import io.ratiskv.protocol.Limits;
 import java.util.EnumMap;
 import java.util.Map;
@@ -209,7 +210,7 @@ final class KvCache extends AbstractValueAdaptingCache {
   private @Nullable Event attempt(Object key, @Nullable Object value, CacheEntries.Lookup before) {
     byte[] entry;
     try {
-      entry = entries.encode(key, value);
+      entry = ApplicationCode.call(() -> entries.encode(key, value));
     } catch (RuntimeException e) {
       return skip(Event.SKIPPED_NOT_SERIALIZABLE, JavaObjects.describe(e));
     }

@@ -193,7 +193,7 @@ final class SessionEvents implements SmartLifecycle {
     }
     try {
       events.publishEvent(event);
-    } catch (RuntimeException | LinkageError | AssertionError e) {
+    } catch (Throwable e) {
       LOG.error("A listener for {} failed", event.getClass().getSimpleName(), e);
     }
   }

@@ -1,7 +1,11 @@
 package io.ratiskv.client.internal.engine;
 
+import io.ratiskv.internal.ApplicationCode;
+import io.ratiskv.internal.ClientLog;
 import io.ratiskv.internal.CriticalThreads;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -9,6 +13,8 @@ import java.util.concurrent.atomic.AtomicInteger;
  * which may wrap them in a lock or a context, but never on a network or timer thread. Thread-safe.
  */
 final class CallbackExecutor {
+  private static final ClientLog LOG = ClientLog.of(CallbackExecutor.class);
+
   private final Executor executor;
   private final ClientThreads threads;
 
@@ -17,6 +23,9 @@ final class CallbackExecutor {
 
   /** Whether it has started a task on another thread than the one that submitted it. */
   private volatile boolean hasThreads;
+
+  /** Whether a failure of the executor was logged. It may fail for every task. */
+  private final AtomicBoolean hasWarned = new AtomicBoolean();
 
   /** The diverted tasks that were submitted to the executor, and have yet to start. */
   private final AtomicInteger entering = new AtomicInteger();
@@ -31,7 +40,7 @@ final class CallbackExecutor {
 
   /**
    * Runs a task in the executor. It runs on the client's threads instead if it needs them, or if
-   * the executor rejects it.
+   * the executor throws without starting it.
    *
    * @param detour supplies the thread that submits the task instead of a network or timer thread
    */
@@ -79,8 +88,8 @@ final class CallbackExecutor {
     private final Runnable task;
     private final Executor detour;
 
-    /** Matters only if the submitter itself has run the task. */
-    private boolean hasStarted;
+    /** Keeps the task from running twice, because an executor can accept it and then throw. */
+    private final AtomicBoolean isTaken = new AtomicBoolean();
 
     Submission(Runnable task, Executor detour) {
       this.task = task;
@@ -90,17 +99,27 @@ final class CallbackExecutor {
     void submit(boolean isDiverted) {
       try {
         executor.execute(this);
-      } catch (RuntimeException e) {
-        if (isDiverted && hasStarted) {
+      } catch (Throwable e) {
+        if (!isTaken.getAndSet(true)) {
+          // Usually the executor was shut down or is full; the futures must complete anyway.
+          threads.execute(task);
+          if (!(e instanceof RejectedExecutionException) && !hasWarned.getAndSet(true)) {
+            LOG.warn("The callback executor failed; the client runs such tasks on its threads", e);
+          }
+        } else if (isDiverted) {
           throw e;
+        } else {
+          LOG.warn("A callback or the callback executor threw an exception", e);
         }
-        // The executor was shut down or is full; the futures must complete anyway.
-        threads.execute(task);
+        ApplicationCode.restoreInterrupt(e);
       }
     }
 
     @Override
     public void run() {
+      if (isTaken.getAndSet(true)) {
+        return;
+      }
       if (CriticalThreads.isCurrent()) {
         usesCaller = true;
         divert(task, detour);
@@ -109,7 +128,6 @@ final class CallbackExecutor {
       if (!hasThreads && !Thread.currentThread().equals(submitter)) {
         hasThreads = true;
       }
-      hasStarted = true;
       task.run();
     }
   }
