@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -96,6 +97,20 @@ class DropDamagedTest {
   }
 
   @Test
+  void aPlainForkAndAVerificationReportATornWrite() throws IOException {
+    Path data = copy(Engine.MEMORY, "data");
+    for (Path file : walk(data)) {
+      if (file.getFileName().toString().startsWith("log_inprogress")) {
+        byte[] bytes = Files.readAllBytes(file);
+        Files.write(file, Arrays.copyOf(bytes, new String(bytes, ISO_8859_1).indexOf("FIFTH")));
+      }
+    }
+
+    assertThat(Run.kv("offline", "verify", data.toString()).err()).contains("a crash has torn");
+    assertThat(fork("--from", data.toString()).err()).contains("a crash has torn");
+  }
+
+  @Test
   void aCorruptDatabaseLeavesNoStateToFork() throws IOException {
     Path data = copy(Engine.ROCKSDB, "data");
     damage(data, ".*\\.sst", "none");
@@ -115,7 +130,7 @@ class DropDamagedTest {
     assertThat(fork("--from", data.toString(), "--drop-damaged").err()).contains("--cluster");
     Run run = fork("--from", data.toString(), "--drop-damaged", "--cluster", "kv");
 
-    assertThat(run.out()).contains("Nothing had to be dropped");
+    assertThat(run.out()).contains("The files show no later write");
     assertThat(forkedWords(Engine.ROCKSDB)).isEqualTo("FIRST SECOND THIRD FOURTH FIFTH ");
   }
 

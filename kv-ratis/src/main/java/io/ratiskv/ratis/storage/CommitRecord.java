@@ -89,7 +89,8 @@ public final class CommitRecord {
   /**
    * Checks that the log or a snapshot reaches the recorded index.
    *
-   * @param snapshots called only if the log ends earlier, because it may open the database
+   * @param snapshots returns the last index of any snapshot. It is called only if the log ends
+   *     earlier, because it may open the database
    * @throws DataDirectoryException if neither does
    */
   void check(RaftLog log, RaftLog.Committed snapshots) throws IOException {

@@ -15,6 +15,7 @@ import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import io.ratiskv.statemachine.snapshot.StartingSnapshot;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -181,6 +182,11 @@ public final class OfflineData implements AutoCloseable {
         snapshots.add(new Snapshot(file.file(), file.check(raft.steps()), ""));
       } catch (CorruptSnapshotException e) {
         snapshots.add(new Snapshot(file.file(), null, String.valueOf(e.getMessage())));
+      } catch (FileSystemException e) {
+        throw e;
+      } catch (IOException e) {
+        // The message of a failed read lacks the file.
+        throw new IOException("can't read " + file.file() + ": " + e.getMessage(), e);
       }
     }
     if (raft.database().exists()) {

@@ -10,6 +10,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -173,8 +175,8 @@ public record RaftLog(
       if (scan.tornBytes() > 0) {
         channel.truncate(scan.end());
         LOG.warn(
-            "the first unsynced Raft log entry, {}, is incomplete after a crash and was never"
-                + " acknowledged. Truncated {} bytes from {} at offset {}",
+            "the first torn Raft log entry, {}, is incomplete after a crash, and nothing shows that it"
+                + " was committed. Truncated {} bytes from {} at offset {}",
             scan.next(),
             scan.tornBytes(),
             segment.file(),
@@ -186,13 +188,27 @@ public record RaftLog(
 
   /** Returns the segments in log order; none if the directory is absent. */
   static List<Segment> segments(Path directory) throws IOException {
+    List<Path> misnamed = new ArrayList<>();
+    List<Segment> segments = segments(directory, misnamed::add);
+    if (!misnamed.isEmpty()) {
+      Path file = misnamed.get(0);
+      throw DataDirectoryException.lost(
+          file,
+          "log_FIRST-LAST or log_inprogress_FIRST as the name",
+          String.valueOf(file.getFileName()));
+    }
+    return segments;
+  }
+
+  /** Like {@link #segments(Path)}, but only reports a segment whose name Ratis would not create. */
+  static List<Segment> segments(Path directory, Consumer<Path> misnamed) throws IOException {
     List<Segment> segments = new ArrayList<>();
     if (Files.isDirectory(directory)) {
       try (Stream<Path> files = Files.list(directory)) {
         for (Path file : files.toList()) {
           String name = String.valueOf(file.getFileName());
           if (RATIS_SEGMENT_NAME.matcher(name).matches()) {
-            segments.add(segment(file, name));
+            segment(file, name).ifPresentOrElse(segments::add, () -> misnamed.accept(file));
           }
         }
       }
@@ -232,17 +248,16 @@ public record RaftLog(
         true);
   }
 
-  private static Segment segment(Path file, String name) throws DataDirectoryException {
+  private static Optional<Segment> segment(Path file, String name) {
     Matcher numbers = NAME.matcher(name);
     if (numbers.matches()) {
       long first = Long.parseLong(numbers.group(1));
       String end = numbers.group(2);
       long last = end == null ? Long.MAX_VALUE : Long.parseLong(end);
       if (first <= last) {
-        return new Segment(file, first, last);
+        return Optional.of(new Segment(file, first, last));
       }
     }
-    throw DataDirectoryException.lost(
-        file, "log_FIRST-LAST or log_inprogress_FIRST as the name", name);
+    return Optional.empty();
   }
 }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * is changed. While it is open, no server can start with that directory. Not thread-safe.
  */
 public final class Salvage implements AutoCloseable {
-  /** Stands for the identity of a directory whose identity file is corrupt. */
+  /** Stands for the identity of a directory whose identity file is corrupt or missing. */
   private static final Incarnation UNKNOWN =
       Incarnation.create(new ServerIdentity("unknown", "unknown"));
 
@@ -42,10 +42,16 @@ public final class Salvage implements AutoCloseable {
    * @param term the term of the last intact entry; -1 if the directory has no usable state
    * @param index the index of that entry; -1 likewise
    * @param epoch the cluster's epoch; 0 if it is unknown
+   * @param isCut whether the files show that later entries existed
    * @param dropped describes each part that is not taken
    */
   public record Part(
-      @Nullable Snapshot base, long term, long index, long epoch, List<String> dropped) {
+      @Nullable Snapshot base,
+      long term,
+      long index,
+      long epoch,
+      boolean isCut,
+      List<String> dropped) {
     public Part {
       dropped = List.copyOf(dropped);
     }
@@ -70,7 +76,8 @@ public final class Salvage implements AutoCloseable {
       return OfflineData.locate(root);
     } catch (DataDirectoryException e) {
       Path groups = root.resolve(DataDirectory.RAFT);
-      if (e.isDataLost() && Files.isDirectory(groups)) {
+      if ((e.isDataLost() || Files.notExists(root.resolve(Incarnation.FILE_NAME)))
+          && Files.isDirectory(groups)) {
         try (Stream<Path> files = Files.list(groups)) {
           List<Path> found = files.filter(Files::isDirectory).toList();
           if (found.size() == 1) {
@@ -82,7 +89,7 @@ public final class Salvage implements AutoCloseable {
     }
   }
 
-  /** Returns the name of the cluster; empty if the identity file is corrupt. */
+  /** Returns the name of the cluster; empty if the identity file is corrupt or missing. */
   public Optional<String> cluster() {
     return isIdentified() ? Optional.of(raft.owner().server().cluster()) : Optional.empty();
   }
@@ -101,16 +108,18 @@ public final class Salvage implements AutoCloseable {
     Snapshot base = null;
     for (Snapshot snapshot : data.snapshots(snapshotDirectory())) {
       if (snapshot.summary() == null) {
-        dropped.add("a snapshot or database: " + snapshot.fault());
+        dropped.add(snapshot.file() + ", which is corrupt");
       } else if (base == null || end(snapshot).compareTo(end(base)) >= 0) {
         base = snapshot;
       }
     }
-    List<Segment> segments = RaftLog.segments(raft.log());
+    List<Segment> segments =
+        RaftLog.segments(raft.log(), file -> dropped.add(file + ", which has an invalid name"));
     IntactLog log = IntactLog.read(segments, end(base), entry -> {});
     long index = log.last().getIndex();
     long known = Math.max(log.lastKnownIndex(), knownOutsideTheLog());
-    if (known > index || log.fault().isPresent()) {
+    boolean isCut = known > index || log.fault().isPresent();
+    if (isCut) {
       dropped.add(
           "the log from entry %s on%s: %s"
               .formatted(
@@ -118,7 +127,8 @@ public final class Salvage implements AutoCloseable {
                   known > index ? ", which reached at least entry " + known : "",
                   log.fault().orElse("its end is missing")));
     }
-    return new Part(base, index < 0 ? -1 : log.last().getTerm(), index, epoch(base), dropped);
+    return new Part(
+        base, index < 0 ? -1 : log.last().getTerm(), index, epoch(base), isCut, dropped);
   }
 
   /** Returns the directory of the snapshot files, which an interrupted install may have renamed. */
@@ -169,7 +179,7 @@ public final class Salvage implements AutoCloseable {
     } else {
       replay = new Replay(raft, data.loadNewestIntact(snapshotDirectory(), scratch));
     }
-    var unused = IntactLog.read(RaftLog.segments(raft.log()), end(base), replay::apply);
+    var unused = IntactLog.read(RaftLog.segments(raft.log(), file -> {}), end(base), replay::apply);
     return SnapshotSource.of(replay.view());
   }
 

@@ -1,10 +1,15 @@
 package io.ratiskv.ratis.storage;
 
+import static org.apache.ratis.thirdparty.com.google.protobuf.WireFormat.WIRETYPE_FIXED64;
+import static org.apache.ratis.thirdparty.com.google.protobuf.WireFormat.WIRETYPE_LENGTH_DELIMITED;
+
+import io.ratiskv.protocol.v1.DigestCheck;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.ratis.storage.SegmentBytes.Content;
 import io.ratiskv.ratis.storage.SegmentBytes.Intact;
 import io.ratiskv.statemachine.runtime.Sectors;
 import java.io.IOException;
+import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 
 /**
  * Decides whether the damaged end of an open segment is a write that was never synced. A server
@@ -23,7 +28,8 @@ import java.io.IOException;
  *
  * <p>Some cases are ambiguous. If zeros overwrite the end of an acknowledged log, or a sector of
  * entries that nothing shows to be committed, it looks like a crash. So does other damage to such
- * an entry if its own data has a sector of zeros.
+ * an entry if its own data has a sector of zeros, and any damage that begins with a sector of zeros
+ * and leaves nothing of the later entries.
  *
  * <p>Two real tears are taken for corruption, which is safe. A lagging follower may be writing
  * entries that a quorum has already committed. And a client may write the bytes of a later log
@@ -31,6 +37,14 @@ import java.io.IOException;
  */
 final class TornWrite {
   private static final int MAX_LENGTH_BYTES = 5;
+
+  /** The tags of three fields of a {@link LogEntry}, and of the two fields of its check. */
+  private static final int CHECK_TAG = LogEntry.CHECK_FIELD_NUMBER << 3 | WIRETYPE_LENGTH_DELIMITED;
+
+  private static final int TIME_TAG = LogEntry.TIME_MILLIS_FIELD_NUMBER << 3;
+  private static final int TERM_TAG = LogEntry.TERM_FIELD_NUMBER << 3;
+  private static final int INDEX_TAG = DigestCheck.INDEX_FIELD_NUMBER << 3;
+  private static final int DIGEST_TAG = DigestCheck.DIGEST_FIELD_NUMBER << 3 | WIRETYPE_FIXED64;
 
   private final SegmentBytes bytes;
   private final int offset;
@@ -77,7 +91,7 @@ final class TornWrite {
         break;
       }
     }
-    return true;
+    return !hasRemainsThatProveCommit();
   }
 
   /**
@@ -102,6 +116,41 @@ final class TornWrite {
     } catch (IOException e) {
       // No server has written it, so it is no part of a torn write either.
       return true;
+    }
+  }
+
+  /**
+   * Looks for the same proof in entries that are damaged too. It is near the end of an entry, and
+   * the time or the term follows it. Random bytes match less than once in 500 GB.
+   */
+  private boolean hasRemainsThatProveCommit() {
+    byte[] data = bytes.data();
+    for (int at = offset; at < bytes.written(); at++) {
+      if (data[at] == CHECK_TAG) {
+        long applied = appliedIndex(data, at + 1);
+        if (applied >= index && applied - index < at - offset) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /** Returns the index of the {@code DigestCheck} whose length is at this offset; -1 if none is. */
+  private static long appliedIndex(byte[] data, int from) {
+    CodedInputStream in = CodedInputStream.newInstance(data, from, data.length - from);
+    try {
+      int length = in.readRawByte();
+      long applied = in.readRawByte() == INDEX_TAG ? in.readUInt64() : -1;
+      if (in.readRawByte() != DIGEST_TAG) {
+        return -1;
+      }
+      in.skipRawBytes(Long.BYTES);
+      boolean hasLength = in.getTotalBytesRead() == 1 + length;
+      int next = in.readRawByte();
+      return hasLength && (next == TIME_TAG || next == TERM_TAG) ? applied : -1;
+    } catch (IOException e) {
+      return -1;
     }
   }
 }

@@ -97,7 +97,7 @@ class MissingSectorsTest {
   /** The boundary then falls into the length, the term, the index and the checksum of an entry. */
   @Test
   void aSectorMayBeMissingAtEveryByteAroundTheStartOfAnEntry() throws IOException {
-    for (int size = 450; size < 490; size++) {
+    for (int size = 430; size < 490; size++) {
       write(0, size, 1500, 10);
       for (int sector = 0; sector < 2; sector++) {
         byte[] stored = segment.padded();
@@ -143,6 +143,15 @@ class MissingSectorsTest {
   }
 
   @Test
+  void theEndOfADamagedEntryAlsoShowsThatAnEarlierOneWasCommitted() throws IOException {
+    write(4, 700, 100, 100, 1500);
+    byte[] damaged = segment.padded();
+    Arrays.fill(damaged, SECTOR, 4 * SECTOR, (byte) 0);
+
+    assertRejected(damaged);
+  }
+
+  @Test
   void aMissingSectorIsRejectedIfTheRecordCoversItsEntry() throws IOException {
     write(1, 100, 2000, 100);
     new CommitRecord(raft).raiseTo(FIRST + 1);
@@ -168,6 +177,18 @@ class MissingSectorsTest {
     writeSnapshot(FIRST + 1);
 
     assertRejected(withoutSectorOf(1));
+  }
+
+  @Test
+  void anIntactEntryShowsACommitEvenIfItHasNeitherTimeNorTerm() throws IOException {
+    byte[] early =
+        LogEntry.newBuilder()
+            .setCheck(DigestCheck.newBuilder().setIndex(FIRST))
+            .build()
+            .toByteArray();
+    segment = RatisSegment.of(List.of(entry(0, -1, 2000), RatisSegment.entry(FIRST + 1, early)));
+
+    assertRejected(withoutSectorOf(0));
   }
 
   @Test
@@ -234,7 +255,8 @@ class MissingSectorsTest {
         FIRST + number,
         LogEntry.newBuilder()
             .addCommands(Command.newBuilder().setBatch(batch))
-            .setCheck(DigestCheck.newBuilder().setIndex(FIRST + lastApplied))
+            .setCheck(DigestCheck.newBuilder().setIndex(FIRST + lastApplied).setDigest(-1))
+            .setTerm(SmallState.TERM)
             .build()
             .toByteArray());
   }

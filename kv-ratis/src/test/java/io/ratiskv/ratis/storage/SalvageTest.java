@@ -171,6 +171,23 @@ class SalvageTest {
   }
 
   @Test
+  void aMissingIdentityFileLosesNothing() throws IOException {
+    Files.delete(directory.resolve(Incarnation.FILE_NAME));
+
+    assertKeeps(14);
+  }
+
+  @Test
+  void aCopyOfASegmentUnderAnotherNameIsIgnored() throws IOException {
+    writeLog("log_inprogress_11.bak", SmallState.log(11, 12));
+
+    Salvage.Part part = assertKeeps(14);
+
+    assertThat(part.isCut()).isFalse();
+    assertThat(part.dropped()).singleElement().asString().contains("log_inprogress_11.bak");
+  }
+
+  @Test
   void aSnapshotOfAnotherEpochIsRejected() throws IOException {
     Incarnation other = owner.asJoined(7);
     other.write(directory);

@@ -23,7 +23,7 @@ final class Fork {
   /**
    * The data directory of a surviving server, and the position of its last usable entry.
    *
-   * @param cluster null if the identity file is corrupt
+   * @param cluster null if the identity file is corrupt or missing
    * @param term the term of that entry; -1 if there is none
    * @param index the index of that entry; -1 if there is none
    */
@@ -57,6 +57,7 @@ final class Fork {
     for (Path path : directories) {
       try (OfflineData directory = OfflineData.open(path, new LongSteps(shell::note))) {
         OfflineData.Contents contents = directory.contents();
+        OfflineReport.tear(path, contents.log()).ifPresent(shell::note);
         survivors.add(
             new Survivor(
                 path,
@@ -108,9 +109,9 @@ final class Fork {
           "Kept the data up to version %s. %s"
               .formatted(
                   state.summary().version(),
-                  part.dropped().isEmpty()
-                      ? "Nothing had to be dropped."
-                      : "Any later writes are lost, even if they were acknowledged."));
+                  part.isCut()
+                      ? "Any later writes are lost, even if they were acknowledged."
+                      : "The files show no later write, but would not show a log that has lost its end."));
       options.create(shell, RestoreProgress.of(state, shell), name);
     }
   }
@@ -159,8 +160,8 @@ final class Fork {
                     () ->
                         new CommandException(
                             ExitCode.USAGE,
-                            "the identity file is corrupt, so the name of the cluster is unknown:"
-                                + " specify it with --cluster"));
+                            "the identity file is corrupt or missing, so the name of the cluster is"
+                                + " unknown: specify it with --cluster"));
     options.check(name);
     return name;
   }

@@ -184,6 +184,7 @@ public final class OfflineCommand {
           contents.snapshots().stream().allMatch(snapshot -> snapshot.summary() != null);
       if (verifies && isIntact) {
         directory.checkComplete(contents);
+        OfflineReport.tear(path, contents.log()).ifPresent(shell::note);
         SnapshotSummary state =
             directory.source(Path.of(System.getProperty("java.io.tmpdir"))).summary();
         say(

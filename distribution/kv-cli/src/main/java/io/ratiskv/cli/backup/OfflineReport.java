@@ -20,6 +20,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Formats descriptions of backups and data directories, and of errors in reading them. */
 final class OfflineReport {
@@ -171,6 +172,15 @@ final class OfflineReport {
                   : snapshot.file().getFileName() + ": " + words(summary)));
     }
     return String.join("\n", lines);
+  }
+
+  /** Describes the torn write at the end of a directory's log; empty if there is none. */
+  static Optional<String> tear(Path typed, RaftLog log) {
+    return log.tornBytes() == 0
+        ? Optional.empty()
+        : Optional.of(
+            "%s: ignoring the last %s bytes of the log, which look like a write that a crash has torn"
+                .formatted(typed, log.tornBytes()));
   }
 
   private static String words(RaftLog log) {
