@@ -1,6 +1,6 @@
 """Writes the input of "promtool test rules" to standard output.
 
-It has the cases of cases.yml, each beside a failing foreign program, and two cases for each query of the dashboard.
+It has the cases of cases.yml, each beside a failing foreign program, and cases for each query of the dashboard.
 All of them use the scrape interval of the manual.
 """
 
@@ -90,6 +90,9 @@ def dashboard_cases(interval: str) -> str:
             others = {f'ratiskv_server_info{{{SERVER}}}': '1+0x120', **selected_series(query, FOREIGN)}
             if re.search(r'\b(jvm|process)_', query):
                 others.update(selected_series(query, NEIGHBOUR))
+                # An embedded member that a full heap has stopped reports no other metric of its own.
+                stopped = {f'ratiskv_ready{{{SERVER}}}': '0+0x120', **selected_series(query, SERVER)}
+                cases.append(panel_case(f'{panel["title"]} shows a stopped member', query, stopped, 1, interval))
             everything = {**others, **selected_series(query, SERVER)}
             cases.append(panel_case(f'{panel["title"]} shows a server', query, everything, 1, interval))
             cases.append(panel_case(f'{panel["title"]} shows no other program', query, others, 0, interval))
