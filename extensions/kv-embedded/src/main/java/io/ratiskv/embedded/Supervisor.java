@@ -111,8 +111,13 @@ final class Supervisor implements AutoCloseable {
       MemberFailure failure = runServer();
       if (fit.ended(failure.cause())) {
         announce(failure);
-        if (failure.isFinal() || fit.awaitRestart(RESTART_DELAY)) {
-          return !failure.isFinal();
+        if (failure.isFinal()) {
+          return false;
+        }
+        // The listener may have consumed the interrupt of close().
+        checkOpen();
+        if (fit.awaitRestart(RESTART_DELAY)) {
+          return true;
         }
       }
       announce(doesNotFit(failure));
@@ -136,10 +141,8 @@ final class Supervisor implements AutoCloseable {
   /**
    * Changes the state, and notifies the listener unless the failure repeats the last one: a disk
    * may be full for hours.
-   *
-   * @throws InterruptedException if the listener failed and the supervisor was closed
    */
-  private void announce(MemberFailure failure) throws InterruptedException {
+  private void announce(MemberFailure failure) {
     become(failure.isFinal() ? State.ENDED : State.STOPPED, failure.message());
     if (failure.message().equals(lastReported)) {
       return;
@@ -149,8 +152,6 @@ final class Supervisor implements AutoCloseable {
       listener.accept(failure);
     } catch (Throwable e) {
       LOG.error("The onFailure listener threw an exception while handling: {}", failure, e);
-      // The listener may have consumed the interrupt of close().
-      checkOpen();
     }
   }
 

@@ -21,6 +21,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how a member handles failures of its server. */
 @Slow
@@ -125,8 +127,9 @@ class SupervisorTest {
     await().atMost(Duration.ofSeconds(4)).until(() -> member.join().status().equals("closed"));
   }
 
-  @Test
-  void aCloseThatInterruptsTheFailureListenerEndsTheMember() throws Exception {
+  @ParameterizedTest(name = "the listener rethrows the interrupt: {0}")
+  @ValueSource(booleans = {true, false})
+  void aCloseThatInterruptsTheFailureListenerEndsTheMember(boolean rethrows) throws Exception {
     Supervisor.Starter broken =
         (fatal, status) -> {
           servers.add(fatal);
@@ -138,7 +141,9 @@ class SupervisorTest {
           try {
             new CountDownLatch(1).await();
           } catch (InterruptedException e) {
-            throw raise(e);
+            if (rethrows) {
+              throw raise(e);
+            }
           }
         };
     Supervisor member = Supervisor.start("n1", broken, blocking);
