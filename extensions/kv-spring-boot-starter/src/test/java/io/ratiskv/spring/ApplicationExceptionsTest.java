@@ -27,6 +27,7 @@ import io.ratiskv.client.KvMap;
 import io.ratiskv.client.ListenerFailedException;
 import io.ratiskv.client.MapListener;
 import io.ratiskv.client.Mirror;
+import io.ratiskv.client.Scan;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.Watch;
 import io.ratiskv.client.WatchListener;
@@ -98,6 +99,7 @@ class ApplicationExceptionsTest {
   private static final List<Named<Place>> PLACES =
       List.of(
           named("a watch listener", ApplicationExceptionsTest::watchListener),
+          named("a watch listener's ended", ApplicationExceptionsTest::watchEnded),
           named("a map listener", ApplicationExceptionsTest::mapListener),
           named("a mirror's action", test -> test.mirror(m -> m.onChange(test::fail))),
           named(
@@ -105,6 +107,8 @@ class ApplicationExceptionsTest {
               test -> test.mirror(m -> m.onChange(() -> {}, task -> test.fail()))),
           named("onSubscribe", test -> test.subscriber(/* failsAtStart= */ true)),
           named("onNext", test -> test.subscriber(/* failsAtStart= */ false)),
+          named("the action of a stale scan", ApplicationExceptionsTest::staleScan),
+          named("a watched map's key decoder", ApplicationExceptionsTest::keyDecoder),
           named("a decoder", ApplicationExceptionsTest::decoder),
           named("an encoder", ApplicationExceptionsTest::encoder),
           named("a watched map's key encoder", ApplicationExceptionsTest::keyEncoder),
@@ -115,7 +119,8 @@ class ApplicationExceptionsTest {
           named("the function of transact", ApplicationExceptionsTest::transact),
           named("the function of read", ApplicationExceptionsTest::read),
           named("the function of compute", ApplicationExceptionsTest::compute),
-          named("an election's listener", ApplicationExceptionsTest::election),
+          named("an election's elected", ApplicationExceptionsTest::election),
+          named("an election's ended", ApplicationExceptionsTest::electionEnded),
           named("a group's action", ApplicationExceptionsTest::group),
           named("a queue's decoder", ApplicationExceptionsTest::queue),
           named("a cache loader", ApplicationExceptionsTest::cacheLoader),
@@ -219,6 +224,27 @@ class ApplicationExceptionsTest {
     assertThat(result(end)).isInstanceOf(ListenerFailedException.class).cause().isSameAs(failure);
   }
 
+  private void watchEnded() {
+    var unused =
+        kv.watch(
+            range,
+            new WatchListener() {
+              @Override
+              public void state(List<Entry> entries) {
+                throw new IllegalStateException("ends the watch");
+              }
+
+              @Override
+              public void changed(List<Change> changes) {}
+
+              @Override
+              public void ended(KvException why) {
+                fail();
+              }
+            });
+    awaitReport();
+  }
+
   private void mapListener() throws Exception {
     StateListener listener = new StateListener(this::fail);
     var unused = KvMap.of(kv, prefix, Codec.strings(), Codec.strings()).watch(listener);
@@ -262,6 +288,24 @@ class ApplicationExceptionsTest {
     } else {
       kv.async().scan(LARGE).subscribe(subscriber);
       awaitReport();
+    }
+  }
+
+  private void staleScan() {
+    assertPassedOn(() -> kv.stale().scan(Scan.of(LARGE), entry -> fail()));
+  }
+
+  private void keyDecoder() throws Exception {
+    kv.put(key, "stored");
+    StateListener listener = new StateListener(() -> {});
+    var unused = KvMap.of(kv, prefix, failingDecoder(), Codec.strings()).watch(listener);
+    Throwable thrown = result(listener.end).getCause();
+    if (failure instanceof Error) {
+      assertThat(thrown).isSameAs(failure);
+    } else {
+      assertThat(thrown)
+          .isInstanceOfSatisfying(
+              DecodingException.class, e -> assertThat(causes(e.failure())).contains(failure));
     }
   }
 
@@ -367,6 +411,27 @@ class ApplicationExceptionsTest {
       result(ended);
       awaitReport();
     }
+  }
+
+  private void electionEnded() throws Exception {
+    CompletableFuture<Void> elected = new CompletableFuture<>();
+    LeaderElection.Listener listener =
+        new LeaderElection.Listener() {
+          @Override
+          public void elected(String lock, long token) {
+            elected.complete(null);
+          }
+
+          @Override
+          public void ended() {
+            fail();
+          }
+        };
+    LeaderElection election = LeaderElection.join(kv, key, "only", TTL, listener);
+    try (election) {
+      result(elected);
+    }
+    awaitReport();
   }
 
   private void group() {
