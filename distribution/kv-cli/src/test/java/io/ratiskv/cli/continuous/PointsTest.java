@@ -284,10 +284,10 @@ class PointsTest {
     cluster.write(put("c", "3"));
     byte[] whole = Files.readAllBytes(file);
 
-    for (int subset = 1; subset < 1 << (end + 511) / 512; subset++) {
+    for (int subset = 1; subset < (1 << ((end + 511) / 512)); subset++) {
       byte[] stored = whole.clone();
       for (int at = start; at < end; at++) {
-        stored[at] = (subset >> at / 512 & 1) == 0 ? stored[at] : 0;
+        stored[at] = ((subset >> (at / 512)) & 1) == 0 ? stored[at] : 0;
       }
       Files.write(file, stored);
       assertThat(cluster.exportError()).as("subset %d", subset).contains(file + " is corrupt");
