@@ -112,7 +112,7 @@ public final class RatisServer implements Closeable {
                         this::halt,
                         new LogWorkarounds(),
                         guard::membersWritten,
-                        this::beforeLeaderChange))
+                        guard::persistVote))
             // The default, FORMAT, fails if the directory already exists.
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();
@@ -122,15 +122,6 @@ public final class RatisServer implements Closeable {
     if (addresses.hasClusterMoved()) {
       // Ratis keeps the first address that it gets for an id, and is about to read the stored ones.
       server.getServerRpc().addRaftPeers(addresses.atStart().stream().map(Peer::raftPeer).toList());
-    }
-  }
-
-  private void beforeLeaderChange() {
-    guard.persistVote();
-    // A server can elect itself, and begin a new segment, before its start has returned.
-    RaftServer.Division division = started;
-    if (division != null) {
-      LogWorkarounds.attach(division);
     }
   }
 

@@ -58,33 +58,36 @@ public final class Elections implements Timekeeper {
 
   private final RaftServer.Division server;
   private final Timekeeper timer;
+  private final Runnable beforeLeading;
 
   /** Ratis's running election. It changes only under the server's lock, or when that closes. */
   private final AtomicReference<?> running;
 
   private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-  private Elections(RaftServer.Division server, Timekeeper timer) {
+  private Elections(RaftServer.Division server, Timekeeper timer, Runnable beforeLeading) {
     this.server = server;
     this.timer = timer;
+    this.beforeLeading = beforeLeading;
     this.running =
         (AtomicReference<?>)
             RatisInternals.get(RatisInternals.get(server, "role"), "leaderElection");
   }
 
   /**
-   * Guards the elections that a server starts from now on. Idempotent.
+   * Guards the elections that a server starts from now on. Further calls do nothing.
    *
+   * @param beforeLeading runs under the server's lock whenever it has won an election
    * @throws IllegalStateException if Ratis's fields are not accessible, or its adapter has other
    *     methods; the server must not run
    */
-  public static synchronized void attach(RaftServer.Division server) {
+  public static synchronized void attach(RaftServer.Division server, Runnable beforeLeading) {
     Object metrics = RatisInternals.get(server, "leaderElectionMetrics");
     Timekeeper timer = (Timekeeper) RatisInternals.get(metrics, TIMER);
     if (!(timer instanceof Elections)) {
       checkAdapter(RatisInternals.fieldType(server, "LeaderElection", "server"));
       var unused = Removal.of(server);
-      RatisInternals.set(metrics, TIMER, new Elections(server, timer));
+      RatisInternals.set(metrics, TIMER, new Elections(server, timer, beforeLeading));
     }
   }
 
@@ -136,7 +139,10 @@ public final class Elections implements Timekeeper {
           RatisInternals.set(round, "conf", Standing.electorate(server));
           yield round;
         }
-        case WIN -> JointConsensus.keep(server, call);
+        case WIN -> {
+          beforeLeading.run();
+          yield JointConsensus.keep(server, call);
+        }
         case STOP -> {
           // Ratis would stop any candidate that its own or the leader's configuration omits.
           follow(server, server.getInfo().getCurrentTerm(), "not listed");

@@ -17,7 +17,7 @@ public final class DivisionWorkarounds {
    * @throws IllegalStateException if one cannot be installed; the caller must close the server
    */
   public static void start(RaftServer.Division division) throws IOException {
-    Elections.attach(division);
+    guardElections(division);
     division.getRaftServer().start();
     // Fails now rather than at the first message of a leader.
     attach(division);
@@ -29,10 +29,15 @@ public final class DivisionWorkarounds {
    * @throws IllegalStateException if the log is not open yet, or a field is not accessible
    */
   public static void attach(RaftServer.Division division) {
-    Elections.attach(division);
+    guardElections(division);
     LogWorkarounds.attach(division);
     if (division.getStateMachine() instanceof KvStateMachine) {
       Candidacy.register(division);
     }
+  }
+
+  private static void guardElections(RaftServer.Division division) {
+    // A server can elect itself, and begin a new segment, before its start has returned.
+    Elections.attach(division, () -> LogWorkarounds.attach(division));
   }
 }
