@@ -43,7 +43,9 @@ public final class KvFuture<T> extends CompletableFuture<T> {
 
   /**
    * Returns the ID for {@link AsyncKvClient#resolve}; empty until the write has been sent. If it is
-   * empty once the future has completed or was cancelled, the write will never be sent.
+   * empty once the future has completed or was cancelled, the write will never be sent. If the
+   * write is waiting to share a batch with later calls, this method first sends the calls that are
+   * due.
    *
    * <p>Once an ID has been requested, closing the client leaves its session on the servers until it
    * expires, so that the ID can still be resolved.
@@ -52,7 +54,7 @@ public final class KvFuture<T> extends CompletableFuture<T> {
     if (!(call instanceof PendingWrite write)) {
       return Optional.empty();
     }
-    if (write.id() == null && !isDone()) {
+    if (write.id() == null) {
       // The write may be waiting only for the network thread.
       engine.flush();
     }
