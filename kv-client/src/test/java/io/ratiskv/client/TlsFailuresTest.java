@@ -72,6 +72,13 @@ class TlsFailuresTest {
   }
 
   @Test
+  void anotherErrorOfTheSocketIsQuotedAndNotReportedAsAClose() {
+    assertThat(TlsFailures.mismatch(ioFailure(new IOException("No route to host")), false))
+        .contains("No route to host")
+        .doesNotContain("closed");
+  }
+
+  @Test
   void aFailedConnectDoesNotSuggestTls() {
     try (KvAdmin admin = KvAdmin.withTimeout(Duration.ofSeconds(10))) {
       assertThatThrownBy(() -> admin.status("127.0.0.1:" + FreePorts.next()))

@@ -53,24 +53,26 @@ public final class TlsFailures {
       }
     }
     // A TLS server closes a plaintext connection without a response, but so does a crashing server.
-    return !hasTls && isClosedByServer(status)
-        ? "the server closed the connection. If it expects TLS, configure TLS for this client"
-        : null;
+    String loss = hasTls ? null : describeLostConnection(status);
+    return loss == null ? null : loss + ". If it expects TLS, configure TLS for this client";
   }
 
   /**
-   * Returns whether an established connection was closed or reset. The descriptions are gRPC's own.
-   * The message of the cause is of no use, because the C library translates it.
+   * Returns how an established connection ended, or null for any other failure. The C library
+   * translates most messages, so any error of the socket may be a reset, and is quoted.
    */
-  private static boolean isClosedByServer(Status status) {
-    String description = String.valueOf(status.getDescription());
+  private static @Nullable String describeLostConnection(Status status) {
     Throwable cause = status.getCause();
+    String text = status.getDescription() + " " + cause;
+    if (text.startsWith("Network closed") || text.contains("Connection reset")) {
+      return "the server closed the connection";
+    }
     // A failed read or write has exactly one of these types, and a failed connect has a subclass.
-    return description.startsWith("Network closed")
-        || (description.startsWith("io exception")
+    boolean isSocketError =
+        text.startsWith("io exception")
             && cause != null
-            && (cause.getClass() == SocketException.class
-                || cause.getClass() == IOException.class));
+            && (cause.getClass() == SocketException.class || cause.getClass() == IOException.class);
+    return isSocketError ? withReasons("the connection to the server failed", cause) : null;
   }
 
   /**
