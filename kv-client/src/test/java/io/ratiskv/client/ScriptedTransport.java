@@ -230,6 +230,10 @@ final class ScriptedTransport implements Transport {
       queuesNetworkTasks = true;
     }
 
+    boolean hasNetworkTasks() {
+      return !networkTasks.isEmpty();
+    }
+
     void runNetworkTasks() {
       while (!networkTasks.isEmpty()) {
         networkTasks.remove().run();

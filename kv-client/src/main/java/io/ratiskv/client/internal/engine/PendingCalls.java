@@ -186,6 +186,16 @@ final class PendingCalls {
         || stale.hasFullBatch();
   }
 
+  /** Returns whether pacing allows a batch of the waiting writes or reads, except stale gets. */
+  boolean hasDueBatch(Connection to, long now) {
+    for (Reads each : reads) {
+      if (each.isDue(to, now)) {
+        return true;
+      }
+    }
+    return writes.isDue(to, now);
+  }
+
   /** Handles a new stream to the leader, on which all in-flight requests must be resent. */
   void connected(Connection to) {
     resolves.connected(to);

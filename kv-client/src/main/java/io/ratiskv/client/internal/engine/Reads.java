@@ -131,9 +131,7 @@ final class Reads {
 
   /** Sends the reads that are due. Must be called after {@link Writes#pump}. */
   void pump(Connection to, long now) {
-    while (!backoff.isOn(now)
-        && queue.isDue(inFlight.size(), oldestSentNanos(now), to.latencyNanos(), now)
-        && (writes == null || writes.areAllSent(to))) {
+    while (!backoff.isOn(now) && isDue(to, now) && (writes == null || writes.areAllSent(to))) {
       boolean followsContended = inFlight.containsKey(lastContendedId);
       if (!followsContended && inFlight.containsKey(lastWaitingId)) {
         // If the next request waited too, a busy client would never overtake writes again.
@@ -168,8 +166,10 @@ final class Reads {
     }
   }
 
-  private long oldestSentNanos(long now) {
-    return inFlight.isEmpty() ? now : inFlight.firstEntry().getValue().sentNanos;
+  /** Returns whether reads are waiting, and pacing allows their batch. */
+  boolean isDue(Connection to, long now) {
+    long oldestSentNanos = inFlight.isEmpty() ? now : inFlight.firstEntry().getValue().sentNanos;
+    return queue.isDue(inFlight.size(), oldestSentNanos, to.latencyNanos(), now);
   }
 
   /**

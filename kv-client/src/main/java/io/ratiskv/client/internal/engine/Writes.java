@@ -246,9 +246,7 @@ final class Writes {
 
   private void sendQueued(Connection to, long deadlineNanos, long now) {
     long lastFree = watches.lastFreeTicket(deadlineNanos, now);
-    while (hasFreeSequence()
-        && queue.holdsUpTo(lastFree)
-        && queue.isDue(session.inFlight.size(), oldestSentNanos(now), to.latencyNanos(), now)) {
+    while (hasFreeSequence() && queue.holdsUpTo(lastFree) && isDue(to, now)) {
       List<PendingWrite> writes = queue.take(write -> write.ticket() <= lastFree, now);
       for (PendingWrite write : writes) {
         if (!write.isValidIn(session.epoch)) {
@@ -295,9 +293,11 @@ final class Writes {
     }
   }
 
-  private long oldestSentNanos(long now) {
+  /** Returns whether writes are waiting, and pacing allows their batch. */
+  boolean isDue(Connection to, long now) {
     WriteBatch oldest = session.inFlight.peek();
-    return oldest == null ? now : oldest.sentNanos();
+    long oldestSentNanos = oldest == null ? now : oldest.sentNanos();
+    return queue.isDue(session.inFlight.size(), oldestSentNanos, to.latencyNanos(), now);
   }
 
   private void open(Connection to, long now) {
