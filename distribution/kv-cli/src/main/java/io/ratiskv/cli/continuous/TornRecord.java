@@ -29,7 +29,7 @@ final class TornRecord {
     byte[] body = rest.readNBytes(Frame.MAX_BODY_BYTES);
     byte[] bytes = ByteBuffer.allocate(frame.length + body.length).put(frame).put(body).array();
     boolean isCutShort = LogFormat.endsInZeros(frame) && isZero(body, body.length);
-    if (!isCutShort && Sectors.firstMissing(bytes, offset, 0, frame.length) < 0) {
+    if (!isCutShort && !lacksSectorOfFrame(bytes, offset)) {
       return false;
     }
     for (int at = 1; at + Frame.BYTES <= bytes.length; at++) {
@@ -38,6 +38,26 @@ final class TornRecord {
       }
     }
     return isZero(rest);
+  }
+
+  /**
+   * A frame begins with the body's length, whose first bytes are often zeros anyway. If only they
+   * are in the first sector, that sector is missing only if other bytes there repair the frame.
+   */
+  private static boolean lacksSectorOfFrame(byte[] bytes, long offset) {
+    int inFirstSector = Sectors.BYTES - (int) (offset % Sectors.BYTES);
+    if (inFirstSector >= Integer.BYTES || !isZero(bytes, inFirstSector)) {
+      return Sectors.firstMissing(bytes, offset, 0, Frame.BYTES) >= 0;
+    }
+    byte[] frame = Arrays.copyOf(bytes, Frame.BYTES);
+    int step = 1 << (Byte.SIZE * (Integer.BYTES - inFirstSector));
+    for (int size = Frame.decode(frame).bodyBytes(); size <= Frame.MAX_BODY_BYTES; size += step) {
+      ByteBuffer.wrap(frame).putInt(size);
+      if (LogFormat.isFrame(frame)) {
+        return true;
+      }
+    }
+    return Sectors.firstMissing(bytes, offset, inFirstSector, Frame.BYTES) >= 0;
   }
 
   /**
