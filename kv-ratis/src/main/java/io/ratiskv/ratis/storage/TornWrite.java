@@ -66,10 +66,14 @@ final class TornWrite {
   boolean lacksSectors() {
     int at = offset;
     long next = index;
+    Intact intact = null;
     while (at < bytes.written()) {
-      Intact intact = bytes.findIntact(at, next);
-      if (intact != null && provesCommit(intact)) {
-        return false;
+      // Consecutive damaged entries share one search, or the time would be quadratic.
+      if (at == offset || (intact != null && !isAhead(intact, at, next))) {
+        intact = bytes.findIntact(at, next);
+        if (intact != null && provesCommit(intact)) {
+          return false;
+        }
       }
       Content content = bytes.contentAt(at);
       if (intact == null || !intact.content().equals(content)) {
@@ -92,6 +96,11 @@ final class TornWrite {
       }
     }
     return !hasRemainsThatProveCommit();
+  }
+
+  /** Returns whether an entry is the one with this offset and index, or a later one. */
+  private static boolean isAhead(Intact entry, int at, long expected) {
+    return entry.content().start() > at && entry.position().getIndex() >= expected;
   }
 
   /**

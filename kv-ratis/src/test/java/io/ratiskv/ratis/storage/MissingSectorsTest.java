@@ -94,6 +94,19 @@ class MissingSectorsTest {
     }
   }
 
+  @Test
+  void thousandsOfDamagedEntriesInARowAreOneTornWrite() throws IOException {
+    write(1, random.ints(2000, 2000, 2100).toArray());
+    byte[] stored = segment.padded();
+    for (int entry = 1; entry < segment.count() - 1; entry++) {
+      int at = (segment.offset(entry) / SECTOR + 2) * SECTOR;
+      Arrays.fill(stored, at, at + SECTOR, (byte) 0);
+    }
+    Files.write(file, stored);
+
+    assertThat(raft.readLog(entry -> {}).entries()).as("seed %s", seed).isEqualTo(1);
+  }
+
   /** The boundary then falls into the length, the term, the index and the checksum of an entry. */
   @Test
   void aSectorMayBeMissingAtEveryByteAroundTheStartOfAnEntry() throws IOException {
