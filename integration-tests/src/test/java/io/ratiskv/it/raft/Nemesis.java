@@ -236,7 +236,9 @@ final class Nemesis implements Scheduler.Faults, AutoCloseable {
   private void read(Node node) {
     KvServer server = node.server;
     if (server != null) {
-      ((ReadIndex) Probes.field(Probes.field(server, "service"), "readIndex")).begin(index -> {});
+      ReadIndex reads = (ReadIndex) Probes.field(Probes.field(server, "service"), "readIndex");
+      reads.begin(index -> {});
+      reads.beginWithFastestQuorum(index -> {});
     }
   }
 

@@ -73,7 +73,7 @@ final class Observer {
       case TRUNCATE -> truncating((Long) first, node);
       case QUEUE_TRUNCATION -> node.truncations.add((Long) call.arguments[1]);
       case TRUNCATE_FILES -> invariants.truncating(node.id, node.truncations.element());
-      case READ -> call.arguments[0] = reading((LongConsumer) first, node);
+      case READ, READ_UNDER_LOAD -> call.arguments[0] = reading((LongConsumer) first, node);
       case COMMIT -> {
         TermIndex entry = TermIndex.valueOf((Long) call.arguments[1], (Long) first);
         if ((Boolean) call.arguments[2] && node.raft.getRaftLog().contains(entry)) {

@@ -26,7 +26,8 @@ enum Point {
   APPLY(Kind.STEP, Types.SERVER, "applyLogToStateMachine", 1),
   READ_LOG(Kind.STEP, Types.SEGMENTS, "getEntryWithData", 1),
   SEND(Kind.STEP, "grpc.server.GrpcLogAppender", "sendRequest", 2),
-  READ(Kind.STEP, "io.ratiskv.service.readindex.ReadIndex", "begin", 1),
+  READ(Kind.STEP, Types.READS, "begin", 1),
+  READ_UNDER_LOAD(Kind.STEP, Types.READS, "beginWithFastestQuorum", 1),
 
   // Snapshots
   VERIFY_SNAPSHOT(Kind.STEP, Types.SNAPSHOTS + "SnapshotCheck", "verify", 1),
@@ -73,6 +74,7 @@ enum Point {
     static final String OUTPUT = SEGMENTS + "OutputStream";
     static final String WORKER = SEGMENTS + "Worker";
     static final String SNAPSHOTS = "io.ratiskv.ratis.server.snapshot.";
+    static final String READS = "io.ratiskv.service.readindex.ReadIndex";
     static final String FILES = "util.FileUtils";
     static final String DURABLE = "io.ratiskv.statemachine.runtime.DurableFiles";
   }

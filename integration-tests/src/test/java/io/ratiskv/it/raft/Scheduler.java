@@ -147,6 +147,9 @@ final class Scheduler implements Probes.Listener {
     if (call.point.kind == Point.Kind.MESSAGE) {
       transmit(call, node);
     }
+    if (call.point == Point.TRUNCATE_FILES && random.nextInt(4) > 0) {
+      holdTruncation(node);
+    }
     strike(call, false, node);
     delay(new Site(call.point, false, ""), node);
     lasting.before(call, node);
@@ -215,6 +218,16 @@ final class Scheduler implements Probes.Listener {
       throw Status.UNAVAILABLE.asRuntimeException();
     }
     pause(random.nextBoolean() ? 0 : random.nextInt(300), () -> true, node);
+  }
+
+  /**
+   * Makes the leader resend the entries that wait behind a truncation. This happens during a freeze
+   * too, because a deposed leader often truncates its log only when its links heal.
+   */
+  private void holdTruncation(Node node) {
+    trace.add(node.id, "is delayed before it truncates its disk");
+    disconnect(node);
+    pause(MAX_DELAY_MILLIS, () -> true, node);
   }
 
   /** Closes the streams on which a server receives requests, which loses the pending replies. */
@@ -315,7 +328,7 @@ final class Scheduler implements Probes.Listener {
           case COUNT_CHUNK, WRITE_BACK -> Probes.field(call.target, "file");
           case VERIFY_SNAPSHOT -> ((SnapshotInfo) call.arguments[0]).getFiles().get(0).getPath();
           case QUEUE_TRUNCATION -> call.target;
-          case READ, TICK -> ((RatisRaft) Probes.field(call.target, "raft")).id();
+          case READ, READ_UNDER_LOAD, TICK -> ((RatisRaft) Probes.field(call.target, "raft")).id();
           case REPLY ->
               ((Supplier<?>) Probes.field(Probes.field(call.target, "this$0"), "idSupplier")).get();
           case APPEND, APPEND_ENTRY, TRUNCATE, PURGE, COMMIT, INSTALL, RAISE_TERM ->
