@@ -135,6 +135,8 @@ public final class Inventory {
         for (LogRecord found = reader.next(); found != null; found = reader.next()) {
           add(found.frame());
         }
+        String tear = reader.tear();
+        after = tear == null ? after : tear + ", or ";
       } catch (DamagedLogException e) {
         damage = damage == null ? e.getMessage() : damage + "; " + e.getMessage();
       }

@@ -322,6 +322,20 @@ class PointsTest {
   }
 
   @Test
+  void theErrorForATornRecordInAnOlderFileNamesThatRecord() throws IOException {
+    cluster.write(put("a", "1"));
+    Path file = cluster.logFile(2);
+    int start = (int) Files.size(file);
+    cluster.write(put("a", "2"));
+    cluster.newFile();
+    cluster.write(put("a", "3"));
+
+    Files.write(file, Arrays.copyOf(Arrays.copyOf(Files.readAllBytes(file), start), 4096));
+
+    assertThat(cluster.exportError()).contains(file + " is corrupt", "byte " + start + " is torn");
+  }
+
+  @Test
   void aCorruptFullBackupFailsUntilItIsMovedAway() throws IOException {
     cluster.write(put("a", "1"));
     Path backup = cluster.fullBackup();
