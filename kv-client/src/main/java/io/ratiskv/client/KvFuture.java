@@ -43,9 +43,7 @@ public final class KvFuture<T> extends CompletableFuture<T> {
 
   /**
    * Returns the ID for {@link AsyncKvClient#resolve}; empty until the write has been sent. If it is
-   * empty once the future has completed or was cancelled, the write will never be sent. If the
-   * write is waiting only for the network thread, this method first sends the calls that are due. A
-   * callback's writes are sent when its group of callbacks has run.
+   * empty once the future has completed or was cancelled, the write will never be sent.
    *
    * <p>Once an ID has been requested, closing the client leaves its session on the servers until it
    * expires, so that the ID can still be resolved.
@@ -56,7 +54,7 @@ public final class KvFuture<T> extends CompletableFuture<T> {
     }
     if (write.id() == null) {
       // The write may be waiting only for the network thread.
-      engine.flushFor(write);
+      engine.flushOutsideCallbacks();
     }
     return Optional.ofNullable(write.idForResolve()).map(RequestId::of);
   }

@@ -182,35 +182,6 @@ class CallbackTest {
     }
   }
 
-  @Test
-  void aCallbackThatAsksForARequestIdCanStillWithdrawItsWrite() {
-    try (AsyncKvClient client = Harness.scripted(transport).tuning(WITHOUT_TICKS).buildAsync()) {
-      awaitFirstTick();
-      KvFuture<PutResult> inSameGroup = client.put("k", "a");
-      CompletableFuture<PutResult> kept =
-          client
-              .put("k", "a")
-              .thenCompose(
-                  put -> {
-                    KvFuture<PutResult> withdrawn = client.put("k", "withdrawn");
-                    if (withdrawn.requestId().isEmpty()) {
-                      withdrawn.cancel(false);
-                    }
-                    return client.put("k", "kept");
-                  });
-      ScriptedTransport.Session stream = transport.welcome();
-      stream.open(9);
-      stream.reply(applied(stream.takeBatch(), 10));
-
-      Batch next = stream.takeBatch();
-
-      assertThat(values(next)).containsExactly("kept");
-      stream.reply(applied(next, 11));
-      assertThat(result(kept).version()).isEqualTo(11);
-      assertThat(inSameGroup).isCompleted();
-    }
-  }
-
   /** Otherwise the callback would block until a timer tick sends the call. */
   @Test
   void aCallbackThatBlocksOnItsOwnCallFlushesThatCall() {

@@ -44,9 +44,6 @@ public abstract sealed class PendingCall<A> permits PendingRead, PendingResolve,
   /** Whether the call is a release for which a recipe has waited. */
   boolean isRelease;
 
-  /** Whether a callback made the call, which then waits for that group of callbacks. */
-  boolean isFromCallback;
-
   /** Written when the call is settled and read when its future is completed, as is the failure. */
   private @Nullable A response;
 

@@ -196,11 +196,6 @@ final class PendingCalls {
     return writes.isDue(to, now);
   }
 
-  /** Returns whether the call is the first of the waiting writes, apart from renewals. */
-  boolean isNextWrite(PendingCall<?> call) {
-    return writes.queue.firstTicket() == call.ticket();
-  }
-
   /** Handles a new stream to the leader, on which all in-flight requests must be resent. */
   void connected(Connection to) {
     resolves.connected(to);
