@@ -175,11 +175,11 @@ final class SimCluster {
     }
   }
 
-  /** Returns whether no request is queued and all servers have applied all entries. */
+  /** Returns whether no request is queued and all servers are up and have applied all entries. */
   boolean isSettled() {
     return leader != null
         && !leader.isBusy()
-        && replicas.stream().allMatch(replica -> replica.applied() == log.last());
+        && replicas.stream().allMatch(replica -> replica.isUp() && replica.applied() == log.last());
   }
 
   /** Returns the leader's id, or {@link SimMessage#NOBODY}. */

@@ -41,6 +41,11 @@ class SimulationTest {
     }
   }
 
+  @Test
+  void aServerThatCrashesDuringASnapshotInTheLastStepsRestartsBeforeTheVerdict() {
+    run(583_386_214, new SimCoverage(), 0);
+  }
+
   private static void run(long seed, SimCoverage coverage, long before) {
     try {
       new SimWorld(seed, coverage, SimTrace.OFF).run();
