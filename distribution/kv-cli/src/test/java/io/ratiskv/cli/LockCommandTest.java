@@ -187,20 +187,30 @@ class LockCommandTest {
   }
 
   @Test
-  void theLockIsHeldUntilBackgroundWorkIsDoneButNotForADaemon(TestCluster cluster)
+  void theLockIsHeldUntilBackgroundWorkIsDoneButNotForADaemon(TestCluster cluster, KvClient client)
       throws Exception {
     String script =
         """
-        (sleep 2; touch ended) &
+        (until [ -e finish ]; do sleep 0.1; done; touch ended) &
         setsid sh -c 'echo $$ > pids; until [ -e stop ]; do sleep 0.1; done' &
         until [ -s pids ]; do sleep 0.1; done
         """;
-    Run run = Run.kv(environment(cluster), new byte[0], lock("10s", script));
-    assertThat(run.exitCode()).isZero();
-    assertThat(run.err()).contains("sh has exited; the lock is held until these processes exit: [");
-    assertThat(directory.resolve("ended")).exists();
-    assertThat(children()).hasSize(1);
-    Files.createFile(directory.resolve("stop"));
+    Path errors = directory.resolve("errors");
+    String note = "sh has exited; the lock is held until these processes exit: [";
+    Process kv = kv(cluster, lock("10m", script)).redirectError(errors.toFile()).start();
+    try {
+      await().atMost(TIMEOUT).until(() -> Files.readString(errors).contains(note));
+      assertThat(client.count(KeyRange.prefix("a#"))).isEqualTo(1);
+
+      Files.createFile(directory.resolve("finish"));
+
+      assertThat(kv.waitFor()).isZero();
+      assertThat(directory.resolve("ended")).exists();
+      assertThat(children()).hasSize(1);
+    } finally {
+      kv.destroy();
+      Files.createFile(directory.resolve("stop"));
+    }
     await().atMost(TIMEOUT).until(() -> children().isEmpty());
   }
 
