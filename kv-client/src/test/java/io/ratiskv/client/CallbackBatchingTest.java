@@ -117,6 +117,28 @@ class CallbackBatchingTest {
   }
 
   @Test
+  void aWriteDoesNotOvertakeTheGetsThatWaitForTheNetworkThread() {
+    runAsGroups(() -> List.of("j", "k").forEach(kv::get));
+    stream.assertNothingSent();
+
+    put("later");
+
+    assertThat(stream.takeRead().getKeysCount()).isEqualTo(2);
+    assertThat(values(stream.takeBatch())).containsExactly("later");
+  }
+
+  @Test
+  void theWritesThatWaitForTheNetworkThreadOfALostConnectionAreSentOnTheNext() {
+    runAsGroups(() -> put("a", "b"));
+
+    stream.disconnect();
+
+    ScriptedTransport.Session next = transport.welcome();
+    next.open(9);
+    assertThat(values(next.takeBatch())).containsExactly("a", "b");
+  }
+
+  @Test
   void aCountSendsTheWritesThatItMustSeeAndNamesThem() {
     runAsGroups(() -> put("a", "b"));
 
