@@ -54,7 +54,7 @@ public final class KvFuture<T> extends CompletableFuture<T> {
     }
     if (write.id() == null) {
       // The write may be waiting only for the network thread.
-      engine.flushOutsideCallbacks();
+      engine.flushUnlessGrouping();
     }
     return Optional.ofNullable(write.idForResolve()).map(RequestId::of);
   }

@@ -128,8 +128,30 @@ class CallbackBatchingTest {
   }
 
   @Test
+  void aWriteDoesNotOvertakeTheGetsOfAnEarlierGroup() {
+    runAsGroups(() -> List.of("j", "k").forEach(kv::get), () -> put("later"));
+
+    stream.runNetworkTasks();
+
+    assertThat(stream.takeRead().getKeysCount()).isEqualTo(2);
+    assertThat(values(stream.takeBatch())).containsExactly("later");
+  }
+
+  @Test
+  void aCallbackFindsTheRequestIdOfAnEarlierGroupsWrite() {
+    List<KvFuture<PutResult>> puts = new ArrayList<>();
+    List<Boolean> hasId = new ArrayList<>();
+
+    runAsGroups(
+        () -> puts.addAll(put("a", "b")), () -> hasId.add(puts.get(0).requestId().isPresent()));
+
+    assertThat(hasId).containsExactly(true);
+  }
+
+  @Test
   void theWritesThatWaitForTheNetworkThreadOfALostConnectionAreSentOnTheNext() {
     runAsGroups(() -> put("a", "b"));
+    stream.assertNothingSent();
 
     stream.disconnect();
 
