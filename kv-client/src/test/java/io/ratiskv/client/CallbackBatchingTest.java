@@ -138,6 +138,22 @@ class CallbackBatchingTest {
   }
 
   @Test
+  void aGroupThatAlternatesGetsAndPutsSendsOneBatchAndOneRead() {
+    runAsGroups(
+        () -> {
+          kv.get("i");
+          put("a");
+          kv.get("j");
+          put("b");
+        });
+
+    stream.runNetworkTasks();
+
+    assertThat(values(stream.takeBatch())).containsExactly("a", "b");
+    assertThat(stream.takeRead().getKeysCount()).isEqualTo(2);
+  }
+
+  @Test
   void aCallbackFindsTheRequestIdOfAnEarlierGroupsWrite() {
     List<KvFuture<PutResult>> puts = new ArrayList<>();
     List<Boolean> hasId = new ArrayList<>();
