@@ -31,7 +31,8 @@ public enum Release {
   V0_9_0("0.9.0", 7),
   V0_10_0("0.10.0", 8),
   V0_11_0("0.11.0", 8),
-  V0_12_0("0.12.0", 8);
+  V0_12_0("0.12.0", 8),
+  V0_13_0("0.13.0", 8);
 
   /** The cluster name in the releases' data directories. The server id is n1. */
   static final String CLUSTER = "kept";
