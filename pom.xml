@@ -80,8 +80,9 @@
     <test.forks>1</test.forks>
     <test.forks.full>2</test.forks.full>
     <test.full>false</test.full>
-    <!-- What a developer's shell may set for the kv command. No process that a test starts must reach that cluster. -->
-    <test.hidden.variables>KV_CLUSTER,KV_CONFIG,KV_DEBUG,KV_ENDPOINTS,KV_JAVA_OPTS,KV_SERVER_JAVA_OPTS,KV_TIMEOUT,KV_TLS_CA,KV_TLS_CERT,KV_TLS_KEY</test.hidden.variables>
+    <!-- What a developer's shell may set for the kv command. No process that a test starts must reach that cluster.
+         LANGUAGE would translate the C library's messages despite test.locale. -->
+    <test.hidden.variables>KV_CLUSTER,KV_CONFIG,KV_DEBUG,KV_ENDPOINTS,KV_JAVA_OPTS,KV_SERVER_JAVA_OPTS,KV_TIMEOUT,KV_TLS_CA,KV_TLS_CERT,KV_TLS_KEY,LANGUAGE</test.hidden.variables>
     <test.jdk.flags/>
     <!-- Tests compare messages, in which numbers follow the locale. This one is for the processes that they start. -->
     <test.locale>C.UTF-8</test.locale>

@@ -21,11 +21,19 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks that the links, files, classes and tests named in the documentation exist. */
+/**
+ * Checks that the links, files, classes and tests named in the documentation exist, and that its
+ * commands can be pasted.
+ */
 class DocumentationTest {
   private static final Path ROOT = Path.of("..");
   private static final Set<String> NOT_SOURCES = Set.of("target", "node_modules");
+
+  /** The pages whose commands run on a Linux host or in a container. */
+  private static final Set<String> FOR_LINUX =
+      Set.of("debian-package.md", "kubernetes.md", "off-site-backup.md");
 
   private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
@@ -119,6 +127,48 @@ class DocumentationTest {
         .filter(path -> !path.contains("/target") && !Files.exists(ROOT.resolve(path)))
         .forEach(unknown::add);
     assertThat(unknown).as("named in %s, but not there", page).isEmpty();
+  }
+
+  @ParameterizedTest
+  @MethodSource("pages")
+  void everyCommandOfAPageCanBePastedIntoZshOnAMac(Path page) throws IOException {
+    List<String> commands = PastedCommands.inPage(Files.readString(page));
+    boolean isForLinux = FOR_LINUX.contains(page.getFileName().toString());
+
+    assertThat(PastedCommands.faults(commands, isForLinux)).as("in %s", page).isEmpty();
+  }
+
+  @Test
+  void everyExampleInTheHelpCanBePastedIntoZshOnAMac() throws IOException {
+    List<String> examples = new ArrayList<>();
+    try (Stream<Path> files = Files.walk(ROOT.resolve("distribution/kv-cli/src/main/java"))) {
+      for (Path file :
+          files.filter(it -> it.toString().matches(".*(Kv|Commands?)\\.java")).toList()) {
+        examples.addAll(PastedCommands.inHelp(Files.readString(file)));
+      }
+    }
+
+    assertThat(examples).contains("kv put --help", "eval \"$(kv completion bash)\"");
+    assertThat(PastedCommands.faults(examples, false)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "    ./kv dev # starts a cluster",
+        "    kv status --watch      refresh continuously",
+        "Run `curl 127.0.0.1:7201/kv/?watch`.",
+        "Run `mvn test -Dtest=Plain*`.",
+        "```sh\n# A comment\n```",
+        "```sh\ncat << END\nEND\nsource <(kv completion bash)\n```",
+        "```console\n$ sed -E -i 's/a/b/' file\n```",
+        "```console\n$ update \"$(kv member list | paste -sd,)\"\n```",
+        "```console\n$ options='--ttl 1m'\n```",
+        "```console\n$ kill $(jobs -p)\n```",
+        "```console\n$ now=$(date -Iseconds)\n```"
+      })
+  void aCommandThatFailsOnAMacIsFound(String page) {
+    assertThat(PastedCommands.faults(PastedCommands.inPage(page), false)).hasSize(1);
   }
 
   @Test

@@ -47,12 +47,26 @@ public final class FreePorts {
     int first = RESERVATION == null ? LAST : RESERVATION.getLocalPort();
     while (true) {
       int port = first + ++count % PORTS;
-      try {
-        new ServerSocket(port).close();
+      if (isFree(port, (number, address) -> new ServerSocket(number, 1, address).close())) {
         return port;
-      } catch (IOException e) {
-        // Somebody uses it.
       }
+    }
+  }
+
+  /** Binds a port and releases it. */
+  interface Probe {
+    /** Binds the port on one address, or on all addresses if that is null. */
+    void bind(int port, @Nullable InetAddress address) throws IOException;
+  }
+
+  /** Tries two addresses, because macOS permits a bind to all beside a listener on loopback. */
+  static boolean isFree(int port, Probe probe) {
+    try {
+      probe.bind(port, InetAddress.getLoopbackAddress());
+      probe.bind(port, null);
+      return true;
+    } catch (IOException e) {
+      return false;
     }
   }
 

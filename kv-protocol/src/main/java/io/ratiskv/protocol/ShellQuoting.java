@@ -4,7 +4,8 @@ import java.util.regex.Pattern;
 
 /** Quotes the arguments of the commands that messages suggest. */
 public final class ShellQuoting {
-  private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_./:=,@%+-]+");
+  /** zsh expands a leading equals sign. */
+  private static final Pattern PLAIN = Pattern.compile("(?!=)[A-Za-z0-9_./:=,@%+-]+");
 
   private ShellQuoting() {}
 

@@ -18,9 +18,12 @@ import picocli.CommandLine.Spec;
     description = "Generates completions of commands and options for bash, zsh or fish.",
     footer = {
       "",
-      "In ~/.bashrc:                 source <(kv completion bash)",
-      "In ~/.zshrc, after compinit:  source <(kv completion zsh)",
-      "For fish:  kv completion fish > ~/.config/fish/completions/kv.fish"
+      "In ~/.bashrc:",
+      "  eval \"$(kv completion bash)\"",
+      "In ~/.zshrc, after compinit:",
+      "  eval \"$(kv completion zsh)\"",
+      "For fish:",
+      "  kv completion fish > ~/.config/fish/completions/kv.fish"
     })
 final class CompletionCommand implements Callable<Integer> {
   private enum Script {

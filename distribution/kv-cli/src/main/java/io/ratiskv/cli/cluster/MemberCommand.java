@@ -35,9 +35,10 @@ import picocli.CommandLine.Parameters;
       "",
       "Examples:",
       "  kv member list",
-      "  kv member add n4=h4:7001/h4:7101    after 'kv server --join' on h4",
       "  kv member remove n2",
-      "  kv member transfer n3"
+      "  kv member transfer n3",
+      "After 'kv server --join' on h4:",
+      "  kv member add n4=h4:7001/h4:7101"
     })
 public final class MemberCommand {
   private final Shell shell;

@@ -54,8 +54,10 @@ import picocli.CommandLine.Option;
       "",
       "Examples:",
       "  kv status --endpoints kv1:7001,kv2:7001,kv3:7001",
-      "  kv status --watch                   refresh continuously, with throughput",
-      "  kv status --wait 1m                 wait before stopping the next server"
+      "Refresh continuously, with throughput:",
+      "  kv status --watch",
+      "Wait before stopping the next server:",
+      "  kv status --wait 1m"
     })
 public final class StatusCommand implements Callable<Integer> {
   private static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("HH:mm:ss");

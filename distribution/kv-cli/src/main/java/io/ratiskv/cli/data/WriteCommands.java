@@ -177,9 +177,10 @@ public final class WriteCommands {
         "  kv put greeting hello",
         "  kv put photo < photo.jpg",
         "  kv put seat/12 \"$USER\" --if-absent --ttl 10m",
-        "  kv put offset -- -5                 (-- before a hyphen)",
-        "  while read -r key value; do kv put \"$key\" \"$value\"; done < list",
-        "                                      (quotes preserve an empty value)"
+        "Write -- before a hyphen:",
+        "  kv put offset -- -5",
+        "Quotes preserve an empty value:",
+        "  while read -r key value; do kv put \"$key\" \"$value\"; done < list"
       })
   public static final class PutCommand extends ValueCommand {
     @Option(

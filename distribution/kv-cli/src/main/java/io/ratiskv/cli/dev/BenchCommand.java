@@ -39,8 +39,8 @@ import picocli.CommandLine.Option;
     },
     footer = {
       "",
-      "Examples:",
-      "  kv bench --start                    three temporary servers, puts",
+      "Examples; the first measures puts on three temporary servers:",
+      "  kv bench --start",
       "  kv bench --start --mix put=50,get=40,append=10 --keys 100000 --zipfian",
       "  kv bench --endpoints kv1:7001,kv2:7001,kv3:7001 --rate 5000 --json result.json"
     })

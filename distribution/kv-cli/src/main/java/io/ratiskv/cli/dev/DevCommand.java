@@ -32,7 +32,8 @@ import picocli.CommandLine.Option;
       "Examples:",
       "  kv dev",
       "  kv dev --engine rocksdb --max-data 20GiB",
-      "  kv dev --processes                  then kill a server: nothing is lost"
+      "To kill a server and see that nothing is lost:",
+      "  kv dev --processes"
     })
 public final class DevCommand implements Callable<Integer> {
   private static final int PORT = 7001;
@@ -126,7 +127,7 @@ public final class DevCommand implements Callable<Integer> {
     shell.say("  " + kv + " get greeting");
     shell.say("  " + kv + " status");
     if (processes) {
-      shell.say("  kill -9 PID                  (kill the leader: no data is lost)");
+      shell.say("\nKill the leader's process: no data is lost.");
     }
     ServerConfig first = cluster.servers().get(0);
     shell.say("\nOr open http://" + first.http() + "/ in a browser.");
