@@ -15,6 +15,7 @@ import io.ratiskv.protocol.v1.Transaction;
 import io.ratiskv.protocol.v1.TransactionResult;
 import io.ratiskv.statemachine.core.OperationCounts.Kind;
 import io.ratiskv.statemachine.core.decode.EntryDecoder;
+import io.ratiskv.statemachine.core.decode.PlainPuts;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.Expiry;
 import io.ratiskv.statemachine.core.map.KeyRange;
@@ -91,15 +92,14 @@ final class BatchExecutor {
     result = BatchResult.newBuilder().setVersion(firstVersion);
     principal = batch.command().getPrincipal();
     budget.beginBatch();
-    for (int i = 0; i < batch.operations().size(); i++) {
+    for (int i = 0; i < batch.size(); i++) {
       version = firstVersion + i;
       refusal = null;
-      OperationRefusal byLeader = batch.refused().get(i);
+      OperationRefusal byLeader = batch.refusal(i);
       if (byLeader == null) {
-        Operation operation = batch.operations().get(i);
         budget.beginOperation();
-        result.addNumbers(executeWithinQuota(operation));
-        counts.count(Kind.of(operation.getKind()), refusal != null);
+        result.addNumbers(executeWithinQuota(batch, i));
+        counts.count(Kind.of(batch.kind(i)), refusal != null);
       } else {
         // The numeric result is 0, because the client may not be allowed to read the value.
         result.addNumbers(refuse(byLeader.getCode(), byLeader.getActual(), byLeader.getLimit()));
@@ -118,13 +118,14 @@ final class BatchExecutor {
    * Executes an operation. Near the data limit it runs in a store transaction, so that it can be
    * rolled back if it exceeds the limit.
    */
-  private long executeWithinQuota(Operation operation) {
-    if (operation.getKind() == Operation.Kind.TRANSACTION || quota.hasRoomFor(operation)) {
-      return execute(operation);
+  private long executeWithinQuota(EntryDecoder.Request batch, int position) {
+    if (batch.kind(position) == Operation.Kind.TRANSACTION
+        || quota.hasRoomFor(batch.valueBytes(position))) {
+      return executeAt(batch, position);
     }
     store.begin();
     quota.begin();
-    long number = execute(operation);
+    long number = executeAt(batch, position);
     if (exceedsQuota()) {
       store.rollBack();
       return 0;
@@ -148,6 +149,13 @@ final class BatchExecutor {
       refuse(Code.OVERLOADED, budget.batchWork(), Limits.MAX_BATCH_WORK);
     }
     return budget.isBatchSpent();
+  }
+
+  private long executeAt(EntryDecoder.Request batch, int position) {
+    PlainPuts puts = batch.puts();
+    return batch.isPlain()
+        ? put(Bytes.wrap(puts.keys().get(position)), Bytes.wrap(puts.values().get(position)))
+        : execute(batch.operations().get(position));
   }
 
   /** Executes an operation and returns its numeric result. */
@@ -193,6 +201,7 @@ final class BatchExecutor {
     return 0;
   }
 
+  /** Decides alone what a put does, because a plain put bypasses {@link #execute(Operation)}. */
   private long put(Bytes key, Bytes value) {
     store.put(key, Value.of(value, version));
     return value.length();

@@ -1,7 +1,6 @@
 package io.ratiskv.statemachine.core;
 
 import io.ratiskv.protocol.Limits;
-import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.statemachine.core.map.Value;
 
 /**
@@ -39,9 +38,12 @@ final class DataQuota {
     return limit;
   }
 
-  /** Returns whether an operation that is not a transaction certainly stays within the limit. */
-  boolean hasRoomFor(Operation operation) {
-    return store.dataBytes() + operation.getValue().size() + MAX_KEY_GROWTH_BYTES <= limit;
+  /**
+   * Returns whether an operation with a value of this length certainly stays within the limit,
+   * unless it is a transaction.
+   */
+  boolean hasRoomFor(int valueBytes) {
+    return store.dataBytes() + valueBytes + MAX_KEY_GROWTH_BYTES <= limit;
   }
 
   /** Records the sizes before an operation. */

@@ -55,6 +55,7 @@ public final class KvState {
   private final Digest digest;
   private final OperationCounts operations = new OperationCounts();
   private final BatchExecutor executor;
+  private Decoder decoder = EntryDecoder::decode;
 
   /** Written only by the applying thread, as are the next three fields. */
   private volatile int featureLevel;
@@ -71,6 +72,11 @@ public final class KvState {
    * @param index the entry's log index; 0 before the first entry
    */
   public record DigestAt(long index, long digest) {}
+
+  /** Decodes an entry like {@link EntryDecoder#decode}. */
+  interface Decoder {
+    EntryDecoder.Decoded decode(byte[] entry, int clusterLevel) throws MalformedException;
+  }
 
   /** Creates the state that a snapshot describes, with its contents. */
   public KvState(SnapshotSummary snapshot, int featureLevel, Store store, SessionTable sessions) {
@@ -100,6 +106,11 @@ public final class KvState {
     return new KvState(nothing, featureLevel, new Store(0), new SessionTable(0));
   }
 
+  /** Replaces the decoder, so that a test can compare the two forms of a batch. */
+  void decodeWith(Decoder replacement) {
+    decoder = replacement;
+  }
+
   /**
    * Applies a log entry. A malformed entry gets a refusal as its reply, not an exception.
    *
@@ -116,7 +127,7 @@ public final class KvState {
     digest.begin(index, entry);
     listener.started(this);
     try {
-      EntryDecoder.Decoded decoded = EntryDecoder.decode(entry, featureLevel);
+      EntryDecoder.Decoded decoded = decoder.decode(entry, featureLevel);
       LogEntry read = decoded.entry();
       if (read.hasCheck()) {
         digest.check(read.getCheck());
@@ -130,7 +141,7 @@ public final class KvState {
       }
       int prefetched = 0;
       for (int i = 0; i < decoded.requests().size(); i++) {
-        if (i == prefetched && isOnDisk()) {
+        if (i == prefetched) {
           prefetched = Prefetch.next(store.values(), decoded.requests(), i);
         }
         reply(i, execute(index, decoded.requests().get(i)), listener);
@@ -231,7 +242,7 @@ public final class KvState {
       return reply;
     }
     BatchResult result = executor.execute(request, version + 1);
-    version = version + request.operations().size();
+    version = version + request.size();
     history().publish(version);
     ByteString stored = sessions.executed(batch.getSession(), fingerprint, result);
     return new Reply.Applied(batch.getSession(), batch.getSequence(), false, stored);

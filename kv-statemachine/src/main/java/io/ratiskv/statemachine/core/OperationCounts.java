@@ -24,7 +24,8 @@ public final class OperationCounts {
     CLOSE_LEASE;
 
     static Kind of(Operation.Kind kind) {
-      return kind == Operation.Kind.PUT_KEEPING_EXPIRY ? PUT : valueOf(kind.name());
+      boolean isPut = kind == Operation.Kind.PUT || kind == Operation.Kind.PUT_KEEPING_EXPIRY;
+      return isPut ? PUT : valueOf(kind.name());
     }
   }
 

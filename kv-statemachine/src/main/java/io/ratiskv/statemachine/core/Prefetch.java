@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads the keys that the requests of an entry name before they are executed, so that a disk engine
- * waits for many disk reads at once. It never affects a result.
+ * Reads the keys that the requests of an entry name before they are executed, so that the engine
+ * waits for many disk reads or cache misses at once. It never affects a result.
  */
 final class Prefetch {
   /** Bounds the heap, together with the size of one request. */
@@ -28,7 +28,9 @@ final class Prefetch {
     List<Bytes> keys = new ArrayList<>();
     int end = from;
     while (end < requests.size() && keys.size() < KEYS_AT_ONCE) {
-      addKeys(requests.get(end++).operations(), keys);
+      EntryDecoder.Request request = requests.get(end++);
+      request.puts().keys().forEach(key -> keys.add(Bytes.wrap(key)));
+      addKeys(request.operations(), keys);
     }
     values.prefetch(keys);
     return end;

@@ -18,6 +18,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.DiscardUnknownFieldsParser;
 import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes a {@link LogEntry}. An entry is decoded completely before any of its commands is
@@ -36,13 +37,46 @@ public final class EntryDecoder {
   public record Decoded(LogEntry entry, List<Request> requests) {}
 
   /**
-   * A decoded command.
+   * A decoded command. A batch has either {@code operations} or {@code puts}, and any other command
+   * has neither.
    *
-   * @param operations the operations if the command is a batch; otherwise empty
+   * @param operations the operations of a batch, unless all are plain puts
+   * @param puts the operations of a batch, if all are plain puts
    * @param refused the operations that the leader rejected, by position
    */
   public record Request(
-      Command command, List<Operation> operations, Map<Integer, OperationRefusal> refused) {}
+      Command command,
+      List<Operation> operations,
+      PlainPuts puts,
+      Map<Integer, OperationRefusal> refused) {
+    /** Returns whether this is a batch of plain puts. */
+    public boolean isPlain() {
+      return puts.size() > 0;
+    }
+
+    /** Returns the number of operations, in either form. */
+    public int size() {
+      return operations.size() + puts.size();
+    }
+
+    /** Returns the kind of the operation at a position. */
+    public Operation.Kind kind(int position) {
+      return isPlain() ? Operation.Kind.PUT : operations.get(position).getKind();
+    }
+
+    /** Returns the length of the value of the operation at a position; 0 if it has none. */
+    public int valueBytes(int position) {
+      return isPlain()
+          ? puts.values().get(position).length
+          : operations.get(position).getValue().size();
+    }
+
+    /** Returns why the leader rejected the operation at a position; null if it did not. */
+    public @Nullable OperationRefusal refusal(int position) {
+      // Most batches have none, and the lookup would box the position.
+      return refused.isEmpty() ? null : refused.get(position);
+    }
+  }
 
   private EntryDecoder() {}
 
@@ -96,12 +130,16 @@ public final class EntryDecoder {
               + Limits.MAX_PRINCIPAL_BYTES);
     }
     List<Operation> operations = List.of();
+    PlainPuts puts = PlainPuts.NONE;
     switch (command.getKindCase()) {
       case OPEN -> checkNonce(command.getOpen().getNonce().size());
       case BATCH -> {
         Batch batch = command.getBatch();
         checkSequenceNumbers(batch.getSequence(), batch.getFirstUnanswered());
-        operations = OperationDecoder.decode(batch.getOperations(), level);
+        puts = PlainPuts.decode(batch.getOperations());
+        if (puts.size() == 0) {
+          operations = OperationDecoder.decode(batch.getOperations(), level);
+        }
       }
       case FENCE ->
           checkFence(command.getFence().getSequence(), command.getFence().getFirstUnanswered());
@@ -112,7 +150,8 @@ public final class EntryDecoder {
       case CLOSE, EXPIRE -> {}
       case KIND_NOT_SET -> throw new MalformedException("unknown command type");
     }
-    return new Request(command, operations, refused(command, operations.size(), level));
+    int size = operations.size() + puts.size();
+    return new Request(command, operations, puts, refused(command, size, level));
   }
 
   private static Map<Integer, OperationRefusal> refused(Command command, int operations, int level)

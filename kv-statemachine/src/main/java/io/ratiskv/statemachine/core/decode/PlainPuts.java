@@ -4,24 +4,66 @@ import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Operations;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.WireFormat;
 
 /**
- * Recognizes the most common batch without creating an object for each operation, so that the
- * leader decodes it only when it applies it. {@link OperationDecoder} accepts every such batch at
- * every feature level, and decides about all others.
+ * The most common batch, without an {@link Operation} for each put. It has only puts with a key and
+ * a non-empty value, in the usual encoding.
+ *
+ * <p>{@link OperationDecoder} accepts every such batch at every feature level, with the same keys
+ * and values, and decides about all others. Older servers apply every batch through it, so any
+ * difference would make the replicas diverge.
+ *
+ * @param keys the key of each put, which must not be modified
+ * @param values the value of each put, which must not be modified
  */
-final class PlainPuts {
+public record PlainPuts(List<byte[]> keys, List<byte[]> values) {
+  public static final PlainPuts NONE = new PlainPuts(List.of(), List.of());
+
   private static final int BYTES = WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
-  private PlainPuts() {}
+  /** Returns the number of puts. */
+  public int size() {
+    return keys.size();
+  }
 
   /**
-   * Returns the number of operations if a batch is valid, and has only puts with a key and a value
-   * in the usual encoding; otherwise 0.
+   * Returns the puts of a batch; {@link #NONE} unless {@link #count} accepts it. The keys and
+   * values are copies, so storing them does not retain the batch.
    */
+  static PlainPuts decode(ByteString batch) {
+    int count = count(batch);
+    if (count == 0) {
+      return NONE;
+    }
+    PlainPuts puts = new PlainPuts(new ArrayList<>(count), new ArrayList<>(count));
+    CodedInputStream in = batch.newCodedInput();
+    try {
+      for (int i = 0; i < count; i++) {
+        // The tag and the length of the operation, and then its kind.
+        in.readTag();
+        in.readRawVarint32();
+        in.readTag();
+        in.readEnum();
+        puts.keys.add(copyField(in));
+        puts.values.add(copyField(in));
+      }
+    } catch (IOException e) {
+      throw new IllegalStateException("bug: a batch of plain puts cannot be read again", e);
+    }
+    return puts;
+  }
+
+  private static byte[] copyField(CodedInputStream in) throws IOException {
+    in.readTag();
+    return in.readRawBytes(in.readRawVarint32());
+  }
+
+  /** Returns the number of operations if a batch is valid and has only plain puts; otherwise 0. */
   static int count(ByteString batch) {
     if (batch.size() > Limits.MAX_BATCH_BYTES) {
       return 0;

@@ -86,6 +86,11 @@ public final class RadixNode extends Branch implements FrozenValues {
     return (byte) (labels[slot - 1] ^ SIGN);
   }
 
+  /** Reads from both arrays for {@link TreePrefetch}, and returns a meaningless number. */
+  int touch() {
+    return labels.length + children.length;
+  }
+
   /** Returns the last slot. */
   int last() {
     return children.length;

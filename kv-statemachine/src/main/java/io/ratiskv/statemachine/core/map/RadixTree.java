@@ -25,6 +25,9 @@ public final class RadixTree implements Values {
   /** The root, whose shared prefix is always empty. */
   private RadixNode root = new RadixNode(0, Bytes.NONE);
 
+  @SuppressWarnings("UnusedVariable") // Keeps the compiler from removing the reads of a prefetch.
+  private int prefetched;
+
   /** A child of a node: an inner node, or a value if only one key continues this way. */
   abstract static class Branch {
     /**
@@ -56,7 +59,15 @@ public final class RadixTree implements Values {
 
   @Override
   public Lookup lookUp(List<Bytes> keys) {
+    prefetch(keys);
     return new TreeLookup(this, keys);
+  }
+
+  @Override
+  public void prefetch(List<Bytes> keys) {
+    if (keys.size() > 1) {
+      prefetched = TreePrefetch.run(root, keys);
+    }
   }
 
   /** Returns the value of a key in the tree with this root; null if there is none. */

@@ -19,8 +19,11 @@ public interface Values {
     return false;
   }
 
-  /** Prepares for reads and writes of these keys, instead of the previous ones. */
-  default void prefetch(List<Bytes> keys) {}
+  /**
+   * Prepares for reads and writes of these keys, instead of the previous ones. It never affects a
+   * result.
+   */
+  void prefetch(List<Bytes> keys);
 
   /** Puts a value, and returns the previous one; null if there was none. */
   @Nullable Value put(Bytes key, Value value);

@@ -1,5 +1,6 @@
 package io.ratiskv.statemachine.core.decode;
 
+import static io.ratiskv.statemachine.core.Entries.operation;
 import static io.ratiskv.statemachine.core.Entries.operations;
 import static io.ratiskv.statemachine.core.Entries.put;
 import static io.ratiskv.statemachine.core.Transactions.delete;
@@ -7,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.Operation;
+import java.util.stream.IntStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
@@ -21,7 +23,7 @@ class PlainPutsTest {
   }
 
   @Test
-  void aDamagedBatchIsRecognizedOnlyIfTheReplicasDecodeItAsThatManyPuts() throws Exception {
+  void aDamagedBatchIsRecognizedOnlyIfTheReplicasDecodeItAsTheSamePuts() throws Exception {
     for (int at = 0; at < batch.size(); at++) {
       assertAgreement(batch.substring(0, at));
       for (int replacement = 0; replacement < 256; replacement++) {
@@ -33,11 +35,16 @@ class PlainPutsTest {
   }
 
   private static void assertAgreement(ByteString bytes) throws MalformedException {
-    int puts = PlainPuts.count(bytes);
-    if (puts > 0) {
+    PlainPuts puts = PlainPuts.decode(bytes);
+    assertThat(puts.size()).isEqualTo(PlainPuts.count(bytes));
+    if (puts.size() > 0) {
       assertThat(OperationDecoder.decode(bytes, FeatureLevel.BASIC))
-          .hasSize(puts)
-          .allMatch(operation -> operation.getKind() == Operation.Kind.PUT);
+          .isEqualTo(IntStream.range(0, puts.size()).mapToObj(i -> putAt(puts, i)).toList());
     }
+  }
+
+  private static Operation putAt(PlainPuts puts, int position) {
+    ByteString key = ByteString.copyFrom(puts.keys().get(position));
+    return operation(Operation.Kind.PUT, key, ByteString.copyFrom(puts.values().get(position)));
   }
 }

@@ -10,6 +10,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -149,6 +150,29 @@ class RadixTreeTest {
   @Test
   void theTreeAndItsFrozenStatesAgreeWithASortedMap() {
     Seeds.each(200, RadixTreeTest::runAgainstAModel);
+  }
+
+  @Test
+  void aLookupOfManyKeysFindsWhatSingleGetsFind() {
+    Seeds.each(200, RadixTreeTest::compareLookupWithGets);
+  }
+
+  /** The keys are missing, repeated, empty, or end inside a node's shared bytes. */
+  private static void compareLookupWithGets(RandomGenerator random) {
+    RadixTree tree = new RadixTree();
+    int alphabet = 1 + random.nextInt(256);
+    int longest = 1 + random.nextInt(12);
+    for (int i = random.nextInt(300); i > 0; i--) {
+      tree.put(key(random, alphabet, longest), Value.of(VALUE, i));
+    }
+    List<Bytes> keys =
+        Stream.generate(() -> key(random, alphabet, longest)).limit(random.nextInt(100)).toList();
+    List<@Nullable Value> expected = keys.stream().map(tree::get).toList();
+    try (Lookup lookup = tree.lookUp(keys)) {
+      for (int i = 0; i < keys.size(); i++) {
+        assertThat(lookup.take(i)).isSameAs(expected.get(i));
+      }
+    }
   }
 
   private record State(RadixNode frozen, TreeMap<Bytes, Long> expected) {}
