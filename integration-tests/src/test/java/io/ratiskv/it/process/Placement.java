@@ -66,7 +66,8 @@ public record Placement(
     return new Placement(host, otherData, prefix, environment, arguments, operator, release);
   }
 
-  Placement with(Map<String, String> variables) {
+  /** Returns a copy with additional environment variables. */
+  public Placement with(Map<String, String> variables) {
     Map<String, String> both = new HashMap<>(environment);
     both.putAll(variables);
     return new Placement(host, data, prefix, both, arguments, operator, release);

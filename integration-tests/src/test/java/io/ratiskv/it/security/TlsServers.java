@@ -48,10 +48,15 @@ final class TlsServers implements AutoCloseable {
   record Leadership(String leader, long term) {}
 
   TlsServers(Path folder) throws IOException {
+    this(folder, Map.of());
+  }
+
+  /** Starts servers that have additional environment variables, by server id. */
+  TlsServers(Path folder, Map<String, Map<String, String>> variables) throws IOException {
     files = new TlsFolder(folder);
     admin = files.client(files.clients, "admin", "ops");
     Files.writeString(files.path("rules"), RULES);
-    processes = KvProcesses.start(folder, this::place);
+    processes = KvProcesses.start(folder, (id, data) -> place(id, data).with(variables.getOrDefault(id, Map.of())));
   }
 
   private Placement place(String id, Path data) {

@@ -18,6 +18,7 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Base64;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -31,12 +32,13 @@ import org.jspecify.annotations.Nullable;
 final class Wire {
   private static final int SILENCE_MILLIS = 10_000;
 
+  private final Anybody server = new Anybody();
   private final SSLContext context;
   private final String protocol;
 
   /** Creates a client with this certificate that resumes TLS sessions of this protocol version. */
   Wire(Path certificate, Path key, String protocol) throws IOException {
-    this.context = context(certificate, key);
+    this.context = context(certificate, key, server);
     this.protocol = protocol;
   }
 
@@ -55,6 +57,15 @@ final class Wire {
     } catch (SSLException | SocketException | SocketTimeoutException e) {
       return false;
     }
+  }
+
+  /** Connects twice without a pause, and returns whether the second handshake was a resumption. */
+  boolean resumes(int port) throws IOException {
+    int before = server.checks.get();
+    if (!letsIn(port) || !letsIn(port)) {
+      throw new IOException("port " + port + " rejects this client with " + protocol);
+    }
+    return server.checks.get() - before < 2;
   }
 
   /**
@@ -134,7 +145,7 @@ final class Wire {
 
   private static SSLSocket open(int port, @Nullable Path certificate, @Nullable Path key)
       throws IOException {
-    return open(port, context(certificate, key));
+    return open(port, context(certificate, key, new Anybody()));
   }
 
   private static SSLSocket open(int port, SSLContext context) throws IOException {
@@ -147,7 +158,7 @@ final class Wire {
     return socket;
   }
 
-  private static SSLContext context(@Nullable Path certificate, @Nullable Path key)
+  private static SSLContext context(@Nullable Path certificate, @Nullable Path key, Anybody trust)
       throws IOException {
     try {
       KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
@@ -159,7 +170,7 @@ final class Wire {
           KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
       keys.init(store, new char[0]);
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(keys.getKeyManagers(), new TrustManager[] {new Anybody()}, null);
+      context.init(keys.getKeyManagers(), new TrustManager[] {trust}, null);
       return context;
     } catch (GeneralSecurityException e) {
       throw new IOException(e);
@@ -180,11 +191,16 @@ final class Wire {
   }
 
   private static final class Anybody implements X509TrustManager {
+    /** The number of full handshakes, in which a server has presented its certificate. */
+    final AtomicInteger checks = new AtomicInteger();
+
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType) {}
 
     @Override
-    public void checkServerTrusted(X509Certificate[] chain, String authType) {}
+    public void checkServerTrusted(X509Certificate[] chain, String authType) {
+ checks.incrementAndGet();
+}
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {

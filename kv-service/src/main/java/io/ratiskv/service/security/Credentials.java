@@ -65,18 +65,21 @@ public final class Credentials implements PortTls {
     // Disable session tickets, which would be accepted for days even if their CA is no longer
     // trusted. gRPC's Netty issues them with TLS 1.3 by default, and reads this property once. The
     // JDK reads it too, so restore it for an application that embeds this server.
-    String before = System.getProperty(TICKETS);
-    System.setProperty(TICKETS, "false");
+    String before = System.setProperty(TICKETS, "false");
     try {
       MethodHandles.lookup().ensureInitialized(ReferenceCountedOpenSslContext.class);
     } catch (IllegalAccessException e) {
       throw new ExceptionInInitializerError(e);
     } finally {
-      if (before == null) {
-        System.clearProperty(TICKETS);
-      } else {
-        System.setProperty(TICKETS, before);
-      }
+      restoreTickets(before);
+    }
+  }
+
+  private static void restoreTickets(@Nullable String before) {
+    if (before == null) {
+      System.clearProperty(TICKETS);
+    } else {
+      System.setProperty(TICKETS, before);
     }
   }
 
@@ -184,19 +187,31 @@ public final class Credentials implements PortTls {
   }
 
   /** Builds the server context. Resumption is disabled, so each handshake verifies certificates. */
-  private static SslContext listening(KeyManager keys, @Nullable TrustManager trust)
+  private static SslContext listening(X509ExtendedKeyManager keys, @Nullable TrustManager trust)
       throws SSLException {
     SslContextBuilder builder =
-        GrpcSslContexts.configure(SslContextBuilder.forServer(keys))
+        GrpcSslContexts.configure(SslContextBuilder.forServer(JdkTls.IS_USED ? JdkTls.withoutResumption(keys) : keys))
             .sessionTimeout(SESSION_SECONDS);
     if (trust != null) {
       builder.trustManager(trust).clientAuth(ClientAuth.REQUIRE);
     }
-    SslContext context = builder.build();
+    SslContext context = JdkTls.IS_USED ? buildWithoutTickets(builder) : builder.build();
     if (context.sessionContext() instanceof OpenSslSessionContext sessions) {
       sessions.setSessionCacheEnabled(false);
     }
     return context;
+  }
+
+  /** The JDK reads the property whenever it creates a context. */
+  private static SslContext buildWithoutTickets(SslContextBuilder builder) throws SSLException {
+    synchronized (Credentials.class) {
+      String before = System.setProperty(TICKETS, "false");
+      try {
+        return builder.build();
+      } finally {
+        restoreTickets(before);
+      }
+    }
   }
 
   /** Loads the files for all future handshakes, and returns this endpoint's certificate. */
@@ -332,7 +347,9 @@ public final class Credentials implements PortTls {
    * whole JVM. The caller decides whether a client certificate is required.
    */
   public SSLContext jdkContext() {
-    System.setProperty(TICKETS, "false");
+    synchronized (Credentials.class) {
+      System.setProperty(TICKETS, "false");
+    }
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(

@@ -1,9 +1,13 @@
 package io.ratiskv.client.internal.net;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.ratiskv.internal.ClientLog;
 import io.ratiskv.protocol.Certificates;
 import io.ratiskv.protocol.KeyCheck;
 import io.ratiskv.protocol.Pem;
+import java.io.BufferedReader;
+import java.io.FileReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -25,7 +29,7 @@ public final class TlsFiles {
   /** The system property that chooses the TLS implementation: {@code native} or {@code jdk}. */
   static final String PROVIDER = "io.ratiskv.tls.provider";
 
-  private final boolean prefersNative = prefersNative();
+  private final boolean prefersNative = prefersNative("/proc/self/maps");
   private final KeyCheck keys = new KeyCheck(prefersNative);
   private final List<Path> authorities;
   private final @Nullable Path certificate;
@@ -104,10 +108,15 @@ public final class TlsFiles {
     return builder.build();
   }
 
-  private static boolean prefersNative() {
+  /**
+   * Chooses the provider.
+   *
+   * @param mappings the file that lists this process's libraries; it need not exist
+   */
+  static boolean prefersNative(String mappings) {
     String provider = System.getProperty(PROVIDER, "");
     if (provider.isEmpty()) {
-      return isPermanent(SslContext.class.getClassLoader());
+      return isPermanent(SslContext.class.getClassLoader()) && !usesMusl(mappings);
     }
     if (provider.equalsIgnoreCase("jdk")) {
       return false;
@@ -132,6 +141,16 @@ public final class TlsFiles {
     return loader == null
         || loader.equals(ClassLoader.getSystemClassLoader())
         || loader.getClass().getName().startsWith("org.springframework.boot.loader.");
+  }
+
+  /** Netty's native TLS is built for glibc. With musl, loading it crashes the JVM on ARM. */
+  private static boolean usesMusl(String mappings) {
+    // Unlike a channel, this reader works on an interrupted thread.
+    try (BufferedReader lines = new BufferedReader(new FileReader(mappings, ISO_8859_1))) {
+      return lines.lines().anyMatch(line -> line.contains("/ld-musl-"));
+    } catch (IOException | UncheckedIOException | SecurityException e) {
+      return false;
+    }
   }
 
   /** Returns the identity to present: the new one, unless only the previous one is usable. */

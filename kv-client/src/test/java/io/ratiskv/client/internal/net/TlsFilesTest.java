@@ -47,6 +47,25 @@ class TlsFilesTest {
         .hasMessageEndingWith("io.ratiskv.tls.provider must be native or jdk, got fast");
   }
 
+  @Test
+  void withMuslTheNativeLibraryIsUsedOnlyOnRequest(@TempDir Path proc) throws Exception {
+    String line = "ffff8e1c0000-ffff8e262000 r-xp 00000000 00:3b 1054  ";
+    Path glibc = Files.writeString(proc.resolve("debian"), line + "/usr/lib/libc.so.6\n");
+    Path musl = Files.writeString(proc.resolve("alpine"), line + "/lib/ld-musl-aarch64.so.1\n");
+
+    assertThat(TlsFiles.prefersNative(glibc.toString())).isTrue();
+    assertThat(TlsFiles.prefersNative(proc.resolve("absent").toString())).isTrue();
+    assertThat(TlsFiles.prefersNative(musl.toString())).isFalse();
+    if (OpenSsl.isAvailable()) {
+      System.setProperty(TlsFiles.PROVIDER, "native");
+      try {
+        assertThat(TlsFiles.prefersNative(musl.toString())).isTrue();
+      } finally {
+        System.clearProperty(TlsFiles.PROVIDER);
+      }
+    }
+  }
+
   private static SslContext contextWith(String provider) {
     System.setProperty(TlsFiles.PROVIDER, provider);
     try {

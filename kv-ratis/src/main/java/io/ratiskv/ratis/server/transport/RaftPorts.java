@@ -24,6 +24,8 @@ import org.apache.ratis.grpc.GrpcTlsConfig;
 import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSsl;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -104,8 +106,14 @@ public final class RaftPorts implements GrpcServices.Customizer {
     GrpcConfigKeys.Server.setServicesCustomizer(parameters, this);
     PortTls credentials = own.tls();
     if (credentials != null) {
-      GrpcConfigKeys.Server.setTlsConf(
-          parameters, new GrpcTlsConfig(credentials.keys(), credentials.trust(), true));
+      GrpcTlsConfig.Builder config = GrpcTlsConfig.newBuilder();
+      config.setMutualTls(true);
+      config.setKeyManager(credentials.keys()).setTrustManager(credentials.trust());
+      if (!OpenSsl.isAvailable()) {
+        // Ratis would insist on the native library.
+        config.setSslProvider(SslProvider.JDK);
+      }
+      GrpcConfigKeys.Server.setTlsConf(parameters, config.build());
     }
     return parameters;
   }
