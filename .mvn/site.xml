@@ -29,6 +29,7 @@
       <item name="Transactions" href="docs/transactions.html"/>
       <item name="Watches and mirrors" href="docs/watches.html"/>
       <item name="Deploying the client" href="docs/client-deployment.html"/>
+      <item name="Developing on Windows" href="docs/windows.html"/>
       <item name="Typed values" href="docs/typed-values.html"/>
       <item name="Data modelling" href="docs/data-modelling.html"/>
       <item name="API reference" href="apidocs/index.html"/>

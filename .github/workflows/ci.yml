@@ -54,8 +54,12 @@ jobs:
           path: target/evidence.tar.gz
 
   fast:
-    name: Fast level on JDK 25
-    runs-on: ubuntu-24.04
+    name: Fast level on ${{ matrix.system }} with JDK 25
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [ubuntu-24.04, ubuntu-24.04-arm, macos-15]
+    runs-on: ${{ matrix.system }}
     timeout-minutes: 30
     steps:
       # A shallow clone and the wrapper, as a new user has them.
@@ -68,10 +72,48 @@ jobs:
           java-version: "25"
           cache: maven
       - run: ./mvnw -B -ntp verify
-      - if: failure()
+      # This script needs GNU's tar.
+      - if: failure() && runner.os == 'Linux'
         run: .ci/pack-evidence
-      - if: failure()
+      - if: failure() && runner.os == 'Linux'
         uses: actions/upload-artifact@v4
         with:
-          name: fast-evidence
+          name: fast-evidence-${{ matrix.system }}
           path: target/evidence.tar.gz
+
+  windows:
+    name: Build and self-test on Windows
+    runs-on: windows-2025
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "17"
+          cache: maven
+      - run: .\mvnw.cmd -B -ntp package -DskipTests
+        shell: cmd
+      - run: .\kv.cmd selftest
+        shell: cmd
+      # Wine has no PowerShell and no Git Bash, and its cmd.exe differs. An unknown command shows what has arrived.
+      - name: An argument from PowerShell arrives unchanged, or is rejected
+        shell: pwsh
+        run: |
+          foreach ($word in '100%', 'a%20b', 'hi!', '*', 'a & b', 'C:\a\') {
+            $printed = .\kv.cmd $word 2>&1 | Out-String
+            if (-not $printed.Contains("unknown command '$word'")) { throw "${word}: $printed" }
+          }
+          foreach ($word in 'a&rem', 'a^b', '%OS%', '{"a":1}') {
+            $printed = .\kv.cmd $word 2>&1 | Out-String
+            if ($printed -notmatch 'has changed|ambiguous') { throw "${word}: $printed" }
+          }
+          exit 0
+      - name: An argument from Git Bash arrives unchanged
+        shell: bash
+        run: |
+          for word in /a/b '*' 'ключ' '{"a b":1}'; do
+            [[ $(./kv "$word" 2>&1) == *"unknown command '$word'"* ]]
+          done

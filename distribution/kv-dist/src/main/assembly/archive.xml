@@ -22,6 +22,7 @@
       <outputDirectory>bin</outputDirectory>
       <includes>
         <include>kv</include>
+        <include>kv.cmd</include>
       </includes>
       <fileMode>0755</fileMode>
     </fileSet>

@@ -6,6 +6,7 @@ import io.ratiskv.cli.config.Settings;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.console.ShellWords;
+import io.ratiskv.cli.console.Windows;
 import io.ratiskv.cli.console.WordReader;
 import io.ratiskv.cli.data.DataCommand;
 import io.ratiskv.client.Entry;
@@ -96,7 +97,8 @@ final class InteractiveCommand extends DataCommand {
   }
 
   private int readTerminal(Shell inner) throws IOException {
-    try (Terminal terminal = TerminalBuilder.builder().system(true).build()) {
+    try (Terminal terminal =
+        TerminalBuilder.builder().system(true).jni(Windows.IS_CURRENT).build()) {
       LineReader reader =
           LineReaderBuilder.builder()
               .terminal(terminal)
@@ -134,7 +136,7 @@ final class InteractiveCommand extends DataCommand {
         List<String> words;
         try {
           words = reader.next();
-        } catch (WordReader.StrayApostropheException e) {
+        } catch (WordReader.AmbiguousLineException e) {
           shell.note("error: " + e.getMessage());
           exitCode = ExitCode.USAGE.number();
           continue;
@@ -204,7 +206,7 @@ final class InteractiveCommand extends DataCommand {
       for (String end : completes ? List.of(CURSOR, CURSOR + "'", CURSOR + '"') : List.of("")) {
         try {
           return parse(typed, end);
-        } catch (WordReader.StrayApostropheException e) {
+        } catch (WordReader.AmbiguousLineException e) {
           // The line is complete; running it reports the error.
           return new ArgumentList(typed, List.of(typed), 0, 0, 0, null, 0, 0);
         } catch (IOException e) {

@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableColumnFamilyOptions;
@@ -33,7 +32,6 @@ final class RocksDatabase implements Database {
   private final RocksDB db;
   private final CompactionErrors errors;
   private final boolean isReadOnly;
-  private final AtomicInteger loaders = new AtomicInteger();
 
   RocksDatabase(Path directory, Mode mode, long cacheBytes, Consumer<StorageException> onFailure) {
     this.directory = directory;
@@ -123,8 +121,7 @@ final class RocksDatabase implements Database {
 
   @Override
   public Loader loader() {
-    Path file = directory.resolve("load-" + loaders.incrementAndGet() + ".tmp");
-    return guard.call(() -> new RocksLoader(db, settings, guard, file));
+    return guard.call(() -> new RocksLoader(db, settings, guard, directory));
   }
 
   @Override

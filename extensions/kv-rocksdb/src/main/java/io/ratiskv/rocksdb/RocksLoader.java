@@ -4,6 +4,7 @@ import io.ratiskv.statemachine.core.database.Database;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
 import org.rocksdb.DirectSlice;
 import org.rocksdb.EnvOptions;
 import org.rocksdb.IngestExternalFileOptions;
@@ -35,18 +36,21 @@ final class RocksLoader implements Database.Loader {
   private final NativeBytes shortValue = new NativeBytes();
   private final RocksDB db;
   private final NativeGuard guard;
-  private final String file;
+  private final Path directory;
   private final EnvOptions environment = new EnvOptions();
   private final SstFileWriter writer;
+
+  /** The file that was opened last. */
+  private String file = "";
 
   /** The bytes added to the open file; 0 if none is open. */
   private long bytes;
 
   /** Creates a loader. Must be called inside {@link NativeGuard#call}. */
-  RocksLoader(RocksDB db, RocksSettings settings, NativeGuard guard, Path file) {
+  RocksLoader(RocksDB db, RocksSettings settings, NativeGuard guard, Path directory) {
     this.db = db;
     this.guard = guard;
-    this.file = file.toString();
+    this.directory = directory;
     // A writer does not take this from the options, and would sync each file at once.
     environment.setBytesPerSync(settings.options.bytesPerSync());
     this.writer = new SstFileWriter(environment, settings.options);
@@ -65,6 +69,8 @@ final class RocksLoader implements Database.Loader {
     guard.run(
         () -> {
           if (bytes == 0) {
+            // An earlier name may still be a hard link to an ingested table.
+            file = directory.resolve("load-" + UUID.randomUUID() + ".tmp").toString();
             writer.open(file);
           }
           if (row.length > SHORT_BYTES || value.length > SHORT_BYTES) {

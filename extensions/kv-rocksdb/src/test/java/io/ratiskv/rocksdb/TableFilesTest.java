@@ -54,6 +54,25 @@ class TableFilesTest {
     assertThat(tables).hasSize(FILES);
   }
 
+  /** Ingesting links a file into the database. Its first name can remain, or be deleted late. */
+  @Test
+  void aLoaderNeverWritesToANameThatAnIngestedTableHad() throws IOException {
+    List<Path> names = new ArrayList<>();
+    for (int start = 0; start < 2; start++) {
+      try (Database database = open(Mode.READ_WRITE);
+          Database.Loader loader = database.loader()) {
+        for (int i = 0; i < 2; i++) {
+          loader.add(row(FILES + names.size()), row(0));
+          try (Stream<Path> files = Files.list(directory)) {
+            files.filter(file -> file.toString().endsWith(".tmp")).forEach(names::add);
+          }
+          loader.finish();
+        }
+      }
+    }
+    assertThat(names).hasSize(4).doesNotHaveDuplicates();
+  }
+
   private static void assertCorrupt(ThrowingCallable call, Path table) {
     assertThatThrownBy(call)
         .hasMessageContaining(table.getFileName().toString())

@@ -49,7 +49,9 @@ class JdkTlsIT {
       for (ServerProcess next : servers.all()) {
         Eventually.until(
             next + " leads",
-            () -> next.leads() || (servers.transfer(servers.leader().endpoint(), next) && next.leads()));
+            () ->
+                next.leads()
+                    || (servers.transfer(servers.leader().endpoint(), next) && next.leads()));
         kv.append("leaders", next.id());
       }
       assertThat(kv.get("leaders").valueAsString()).isEqualTo("n1n2n3");

@@ -56,7 +56,9 @@ final class TlsServers implements AutoCloseable {
     files = new TlsFolder(folder);
     admin = files.client(files.clients, "admin", "ops");
     Files.writeString(files.path("rules"), RULES);
-    processes = KvProcesses.start(folder, (id, data) -> place(id, data).with(variables.getOrDefault(id, Map.of())));
+    processes =
+        KvProcesses.start(
+            folder, (id, data) -> place(id, data).with(variables.getOrDefault(id, Map.of())));
   }
 
   private Placement place(String id, Path data) {

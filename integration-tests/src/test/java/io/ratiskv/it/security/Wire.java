@@ -62,8 +62,10 @@ final class Wire {
   /** Connects twice without a pause, and returns whether the second handshake was a resumption. */
   boolean resumes(int port) throws IOException {
     int before = server.checks.get();
-    if (!letsIn(port) || !letsIn(port)) {
-      throw new IOException("port " + port + " rejects this client with " + protocol);
+    for (int i = 0; i < 2; i++) {
+      if (!letsIn(port)) {
+        throw new IOException("port " + port + " rejects this client with " + protocol);
+      }
     }
     return server.checks.get() - before < 2;
   }
@@ -199,8 +201,8 @@ final class Wire {
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType) {
- checks.incrementAndGet();
-}
+      checks.incrementAndGet();
+    }
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {

@@ -98,7 +98,11 @@ final class DirectoryLock implements Closeable {
       return "a 'kv offline' command";
     }
     ByteBuffer bytes = ByteBuffer.allocate(MAX_PID_BYTES);
-    channel.read(bytes, 0);
+    try {
+      channel.read(bytes, 0);
+    } catch (IOException e) {
+      // Windows lets no other process read a locked file.
+    }
     String pid = US_ASCII.decode(bytes.flip()).toString().strip();
     // The holder may not have written its pid yet.
     return pid.isEmpty() ? "another process" : "process " + pid;

@@ -93,7 +93,9 @@ record CertificateCheck(List<Path> caFiles, List<String> hosts, boolean isClient
         problems.put(Problem.ROLE, "lacks the URI ratiskv:peer/NAME");
       }
     }
-    KEYS.problem(identity).or(() -> JdkTls.keyProblem(own.getPublicKey())).ifPresent(why -> problems.put(Problem.KEY, why));
+    KEYS.problem(identity)
+        .or(() -> JdkTls.keyProblem(own.getPublicKey()))
+        .ifPresent(why -> problems.put(Problem.KEY, why));
     for (String host : hosts) {
       if (!covers(own, host)) {
         problems.put(Problem.HOST, "does not list the host " + host);

@@ -190,7 +190,8 @@ public final class Credentials implements PortTls {
   private static SslContext listening(X509ExtendedKeyManager keys, @Nullable TrustManager trust)
       throws SSLException {
     SslContextBuilder builder =
-        GrpcSslContexts.configure(SslContextBuilder.forServer(JdkTls.IS_USED ? JdkTls.withoutResumption(keys) : keys))
+        GrpcSslContexts.configure(
+                SslContextBuilder.forServer(JdkTls.IS_USED ? JdkTls.withoutResumption(keys) : keys))
             .sessionTimeout(SESSION_SECONDS);
     if (trust != null) {
       builder.trustManager(trust).clientAuth(ClientAuth.REQUIRE);

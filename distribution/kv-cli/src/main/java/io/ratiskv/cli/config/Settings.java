@@ -1,6 +1,7 @@
 package io.ratiskv.cli.config;
 
 import io.ratiskv.cli.console.Suggestion;
+import io.ratiskv.cli.console.Windows;
 import io.ratiskv.protocol.TypedText;
 import io.ratiskv.service.security.TextFile;
 import java.io.File;
@@ -117,7 +118,11 @@ public final class Settings implements IDefaultValueProvider {
           }
         };
     try {
-      lines.load(new StringReader(TextFile.read(Path.of(file))));
+      String text = TextFile.read(Path.of(file));
+      if (Windows.IS_CURRENT) {
+        Windows.checkSettings(text);
+      }
+      lines.load(new StringReader(text));
     } catch (IOException e) {
       problem = "--config: " + e.getMessage();
     } catch (IllegalArgumentException e) {

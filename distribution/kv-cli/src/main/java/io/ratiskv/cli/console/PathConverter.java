@@ -17,12 +17,15 @@ public final class PathConverter implements ITypeConverter<Path> {
   @Override
   public Path convert(String typed) {
     String text = typed;
-    if (!new File(typed).exists()) {
-      try {
+    try {
+      if (!new File(typed).exists()) {
         text = TypedText.check(TypedText.strip(typed));
-      } catch (IllegalArgumentException e) {
-        throw new TypeConversionException(e.getMessage());
       }
+      if (Windows.IS_CURRENT) {
+        Windows.checkPath(text);
+      }
+    } catch (IllegalArgumentException e) {
+      throw new TypeConversionException(e.getMessage());
     }
     if (FOR_SHELLS.matcher(text).matches()) {
       throw new TypeConversionException(

@@ -9,7 +9,9 @@ public final class ShellWords {
   private ShellWords() {}
 
   public static String join(List<String> words) {
-    return words.stream().map(ShellWords::quote).collect(Collectors.joining(" "));
+    return words.stream()
+        .map(Windows.IS_CURRENT ? Windows::quote : ShellWords::quote)
+        .collect(Collectors.joining(" "));
   }
 
   /** Quotes a word if necessary, so that a shell or {@link WordReader} reads it back unchanged. */

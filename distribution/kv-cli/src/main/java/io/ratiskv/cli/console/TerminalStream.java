@@ -54,7 +54,9 @@ public final class TerminalStream extends PrintStream {
     int end = offset + length;
     for (int start = offset; start < end; ) {
       int size = characterSize(bytes, start, end);
-      if (isControl(bytes, start, size)) {
+      boolean endsLine =
+          Windows.IS_CURRENT && bytes[start] == '\r' && start + 1 < end && bytes[start + 1] == '\n';
+      if (isControl(bytes, start, size) && !endsLine) {
         String hex = HexFormat.of().withPrefix("\\x").formatHex(bytes, start, start + size);
         hex.chars().forEach(shown::write);
       } else {

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Two rules differ from a shell, so that common values need no quotes. A word that starts with a
  * brace or a square bracket is JSON, and keeps its quotes and backslashes. A {@code #} starts a
  * comment only at the start of a command or before whitespace, so {@code #ff0000} is a word.
+ *
+ * <p>On Windows a backslash is usually part of a path, so a command that would lose one is
+ * rejected. Only a quote or a line break can be escaped there.
  */
 public final class WordReader {
   /** The maximum command length in characters, so that an unclosed quote cannot exhaust memory. */
@@ -25,7 +28,9 @@ public final class WordReader {
 
   private final BufferedReader in;
   private final StringBuilder word = new StringBuilder();
+  private final boolean isWindows;
   private boolean isJson;
+  private boolean hasLostBackslash;
   private int line = 1;
 
   /** The last two characters that were read. */
@@ -41,37 +46,37 @@ public final class WordReader {
   private long commandStart;
   private long wordStart;
 
-  /**
-   * Thrown if a line has an apostrophe inside a word and no closing quote. Reading can continue on
-   * the next line.
-   */
-  public static final class StrayApostropheException extends IOException {
+  /** Thrown if a line probably does not say what was meant. Reading can continue after it. */
+  public static final class AmbiguousLineException extends IOException {
     private static final long serialVersionUID = 1;
 
-    StrayApostropheException(int line) {
-      super(
-          "line "
-              + line
-              + ": an apostrophe inside a word opens a quote that is not closed on this line;"
-              + " put the word in double quotes");
+    AmbiguousLineException(int line, String problem) {
+      super("line " + line + ": " + problem);
     }
   }
 
   public WordReader(Reader in) {
+    this(in, Windows.IS_CURRENT);
+  }
+
+  WordReader(Reader in, boolean isWindows) {
     this.in = new BufferedReader(in);
+    this.isWindows = isWindows;
   }
 
   /**
    * Returns the words of the next command, or null at the end.
    *
    * @throws EOFException if the input ends within a quote, or after a backslash
-   * @throws StrayApostropheException for a line such as {@code put name O'Brien}, which would
-   *     otherwise swallow the following lines
+   * @throws AmbiguousLineException for a line such as {@code put name O'Brien}, which would
+   *     otherwise swallow the following lines, and for a lost backslash on Windows
    * @throws IOException if the input can't be read, or the command is too long
    */
   public @Nullable List<String> next() throws IOException {
     List<String> words = new ArrayList<>();
     commandStart = position;
+    hasLostBackslash = false;
+    int lastLine = line;
     for (int c = read(); c != END && (c != '\n' || words.isEmpty()); c = read()) {
       // Some editors start a file with a byte order mark.
       boolean isBlank = Character.isWhitespace(c) || (c == '\uFEFF' && position == 1);
@@ -81,7 +86,13 @@ public final class WordReader {
         }
       } else if (!isBlank && !(c == '\\' && skipsLineEnd())) {
         words.add(word(c));
+        lastLine = line;
       }
+    }
+    if (isWindows && hasLostBackslash) {
+      throw new AmbiguousLineException(
+          lastLine,
+          "a backslash would be lost; put the word in single quotes, or write / in a path");
     }
     return words.isEmpty() ? null : words;
   }
@@ -111,7 +122,11 @@ public final class WordReader {
       if (isEscape && peek() == END) {
         throw new EOFException("line " + line + ": unexpected end of input after a backslash");
       }
+      hasLostBackslash |= isEscape && peek() != '\'' && peek() != '"';
       word.append((char) (isEscape ? read() : c));
+    } else {
+      // The line continues inside a word, which may be a directory with its final backslash.
+      hasLostBackslash = true;
     }
   }
 
@@ -126,12 +141,16 @@ public final class WordReader {
     word.append(kept);
     for (int c = inside(opened); c != quote; c = inside(opened)) {
       if (c == '\n' && isApostrophe) {
-        throw new StrayApostropheException(opened);
+        throw new AmbiguousLineException(
+            opened,
+            "an apostrophe inside a word opens a quote that is not closed on this line;"
+                + " put the word in double quotes");
       }
       if (c != '\\' || quote == '\'') {
         word.append((char) c);
       } else if (isJson || !skipsLineEnd()) {
         int next = inside(opened);
+        hasLostBackslash |= !isJson && "\\$`".indexOf(next) >= 0;
         word.append(isJson || "\"\\$`".indexOf(next) < 0 ? "\\" : "").append((char) next);
       }
     }

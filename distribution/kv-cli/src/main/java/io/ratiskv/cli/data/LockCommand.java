@@ -58,7 +58,7 @@ public final class LockCommand extends DataCommand {
   /**
    * A watchdog script that terminates the command's processes if this JVM is killed. It waits for
    * EOF on its input, then signals every process whose environment contains the mark ($1): first
-   * SIGTERM, then SIGKILL, $2 seconds apart. Does nothing on systems without {@code /proc}.
+   * SIGTERM, then SIGKILL, $2 seconds apart. It needs {@code /proc}.
    */
   private static final String GUARD =
       """
@@ -172,6 +172,10 @@ public final class LockCommand extends DataCommand {
     // Otherwise an enclosing "kv lock" would treat the watchdog as one of its own processes.
     guard.environment().remove(VARIABLE);
     try {
+      if (!HAS_PROC) {
+        // The watchdog would find no process, and Windows has no shell to run it.
+        return start(held, mark).await();
+      }
       Process guarding = guard.start();
       try {
         return start(held, mark).await();

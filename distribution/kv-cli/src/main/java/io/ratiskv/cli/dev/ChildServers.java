@@ -6,6 +6,8 @@ import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.console.ShellWords;
 import io.ratiskv.cli.console.StandardOutput;
+import io.ratiskv.cli.console.Windows;
+import io.ratiskv.cli.console.WindowsArguments;
 import io.ratiskv.cli.server.ServerOptions;
 import io.ratiskv.cli.server.Servers;
 import io.ratiskv.service.config.Member;
@@ -18,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +34,7 @@ import java.util.function.BiConsumer;
  */
 final class ChildServers implements Servers {
   private static final String MAIN_CLASS = "io.ratiskv.cli.Kv";
+  private static final String WINDOWS_MAIN_CLASS = "io.ratiskv.cli.WindowsMain";
   private static final long STOP_SECONDS = 10;
   private static final int LOG_TAIL_BYTES = 1000;
 
@@ -77,15 +81,24 @@ final class ChildServers implements Servers {
         // The child writes to a file.
         .filter(flag -> !flag.startsWith("-Dkv.terminal."))
         .forEach(command::add);
-    command.addAll(List.of("-cp", System.getProperty("java.class.path"), MAIN_CLASS));
-    command.addAll(words.subList(1, words.size()));
-    command.add("--until-stdin-ends");
+    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+    List<String> arguments = new ArrayList<>(words.subList(1, words.size()));
+    arguments.add("--until-stdin-ends");
+    Map<String, String> variables = new HashMap<>();
+    if (Windows.IS_CURRENT) {
+      WindowsArguments.put(arguments, variables);
+      command.addAll(List.of(WINDOWS_MAIN_CLASS, Integer.toString(arguments.size())));
+    } else {
+      command.add(MAIN_CLASS);
+      command.addAll(arguments);
+    }
     long logStart = Files.exists(log) ? Files.size(log) : 0;
     ProcessBuilder builder =
         new ProcessBuilder(command)
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
     Settings.clear(builder.environment());
+    builder.environment().putAll(variables);
     return new Child(words, builder.start(), log, logStart);
   }
 

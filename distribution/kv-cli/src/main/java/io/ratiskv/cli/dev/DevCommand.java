@@ -5,6 +5,7 @@ import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.console.ShellWords;
+import io.ratiskv.cli.console.Windows;
 import io.ratiskv.cli.server.Foreground;
 import io.ratiskv.cli.server.LocalServers;
 import io.ratiskv.cli.server.ServerLog;
@@ -119,13 +120,16 @@ public final class DevCommand implements Callable<Integer> {
             + " (kept across restarts; remove the directory to reset the cluster)");
     shell.say("\nNow, in another terminal:\n");
     String endpoints = String.join(",", cluster.endpoints());
-    if (!endpoints.equals(Endpoints.DEFAULT)) {
+    boolean isDefault = endpoints.equals(Endpoints.DEFAULT);
+    // Each shell on Windows has another way to set a variable.
+    String option = Windows.IS_CURRENT && !isDefault ? " --endpoints \"" + endpoints + '"' : "";
+    if (!isDefault && option.isEmpty()) {
       shell.say("  export " + Endpoints.VARIABLE + "=" + ShellWords.quote(endpoints));
     }
     String kv = ShellWords.quote(shell.kv());
-    shell.say("  " + kv + " put greeting hello");
-    shell.say("  " + kv + " get greeting");
-    shell.say("  " + kv + " status");
+    shell.say("  " + kv + " put greeting hello" + option);
+    shell.say("  " + kv + " get greeting" + option);
+    shell.say("  " + kv + " status" + option);
     if (processes) {
       shell.say("\nKill the leader's process: no data is lost.");
     }

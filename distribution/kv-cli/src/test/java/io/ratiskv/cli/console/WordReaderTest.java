@@ -42,7 +42,7 @@ class WordReaderTest {
       try {
         expected.append(firstCommand(typed.toString())).append(".\n");
         script.append("(eval ").append(ShellWords.quote(typed.toString())).append("); echo .\n");
-      } catch (WordReader.StrayApostropheException e) {
+      } catch (WordReader.AmbiguousLineException e) {
         // The one deliberate difference; see InteractiveCommandTest.
       }
     }

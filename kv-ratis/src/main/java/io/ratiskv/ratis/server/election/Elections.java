@@ -5,6 +5,8 @@ import static java.util.Objects.requireNonNull;
 import io.ratiskv.ratis.RatisInternals;
 import io.ratiskv.ratis.RatisInternals.Call;
 import io.ratiskv.ratis.RatisVersion;
+import java.io.File;
+import java.io.IOException;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -135,7 +137,7 @@ public final class Elections implements Timekeeper {
       }
       return switch (call.name()) {
         case BEGIN -> {
-          Object round = requireNonNull(call.proceed());
+          Object round = begin(call);
           RatisInternals.set(round, "conf", Standing.electorate(server));
           yield round;
         }
@@ -150,6 +152,22 @@ public final class Elections implements Timekeeper {
         }
         default -> call.proceed();
       };
+    }
+  }
+
+  /**
+   * Begins a round, which writes the vote. Windows cannot replace a file while anybody reads it,
+   * and Ratis then remains a candidate without an election. As a follower, it tries again.
+   */
+  private Object begin(Call call) throws Throwable {
+    try {
+      return requireNonNull(call.proceed());
+    } catch (IOException e) {
+      if (File.separatorChar == '\\') {
+        LOG.warn("Cannot write the vote; trying again in the next election: {}", e.toString());
+        follow(server, server.getInfo().getCurrentTerm(), "the vote was not written");
+      }
+      throw e;
     }
   }
 
