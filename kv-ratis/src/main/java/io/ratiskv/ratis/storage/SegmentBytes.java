@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * zeros     to the end of the file, whose space is allocated in advance
  * </pre>
  */
-final class SegmentBytes {
+class SegmentBytes {
   static final int HEADER_BYTES = 8;
 
   private static final byte[] HEADER = "RaftLog1".getBytes(US_ASCII);
@@ -66,7 +66,7 @@ final class SegmentBytes {
     }
   }
 
-  private SegmentBytes(byte[] data) {
+  SegmentBytes(byte[] data) {
     this.data = data;
     int last = data.length;
     while (last > 0 && data[last - 1] == 0) {

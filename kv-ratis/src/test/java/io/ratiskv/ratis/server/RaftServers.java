@@ -27,6 +27,7 @@ import java.util.function.Supplier;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
@@ -61,6 +62,7 @@ public final class RaftServers implements AutoCloseable {
 
     volatile CountDownLatch disk = new CountDownLatch(0);
     volatile boolean hasLogFailed;
+    volatile Runnable afterInstall = () -> {};
 
     /** How many more requests of peers do not see an installed snapshot, as during its load. */
     final AtomicInteger hiddenFor = new AtomicInteger();
@@ -88,6 +90,13 @@ public final class RaftServers implements AutoCloseable {
     @Override
     public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
       hasLogFailed = true;
+    }
+
+    @Override
+    public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
+      if (getLifeCycleState() == LifeCycle.State.PAUSED) {
+        afterInstall.run();
+      }
     }
 
     @Override
@@ -175,6 +184,11 @@ public final class RaftServers implements AutoCloseable {
   /** Stalls a server's log worker in each truncation until the latch is released. */
   public static void stallTruncations(RaftServer.Division server, CountDownLatch disk) {
     ((EmptyStateMachine) server.getStateMachine()).disk = disk;
+  }
+
+  /** Runs an action as Ratis's last step in the install of a snapshot that has a configuration. */
+  public static void afterInstall(RaftServer.Division server, Runnable action) {
+    ((EmptyStateMachine) server.getStateMachine()).afterInstall = action;
   }
 
   public static boolean hasLogFailed(RaftServer.Division server) {

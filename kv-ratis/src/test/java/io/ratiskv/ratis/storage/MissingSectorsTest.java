@@ -13,6 +13,7 @@ import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import io.ratiskv.testing.TestSeed;
 import java.io.IOException;
@@ -25,6 +26,7 @@ import java.util.Map;
 import java.util.Random;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -86,7 +88,7 @@ class MissingSectorsTest {
         int length = random.nextBoolean() ? stored.length : random.nextInt(from, segment.end());
         Files.write(file, Arrays.copyOf(stored, length));
 
-        assertThat(raft.readLog(entry -> {}).entries())
+        assertThat(acceptedEntries())
             .as("seed %s", seed)
             .isEqualTo(intactEntries(Arrays.copyOf(stored, length)))
             .isGreaterThanOrEqualTo(synced);
@@ -95,7 +97,7 @@ class MissingSectorsTest {
   }
 
   @Test
-  void thousandsOfDamagedEntriesInARowAreOneTornWrite() throws IOException {
+  void thousandsOfDamagedEntriesInARowAreOneTornWriteAndTakeLinearWork() throws IOException {
     write(1, random.ints(2000, 2000, 2100).toArray());
     byte[] stored = segment.padded();
     for (int entry = 1; entry < segment.count() - 1; entry++) {
@@ -104,7 +106,10 @@ class MissingSectorsTest {
     }
     Files.write(file, stored);
 
-    assertThat(raft.readLog(entry -> {}).entries()).as("seed %s", seed).isEqualTo(1);
+    CountedSearches bytes = new CountedSearches(stored);
+    assertThat(new TornWrite(bytes, segment.offset(1), FIRST + 1).lacksSectors()).isTrue();
+    assertThat(bytes.searched).as("bytes searched").isBetween(1L, 2L * stored.length);
+    assertThat(acceptedEntries()).as("seed %s", seed).isEqualTo(1);
   }
 
   /** The boundary then falls into the length, the term, the index and the checksum of an entry. */
@@ -118,7 +123,7 @@ class MissingSectorsTest {
         Arrays.fill(stored, from, (sector + 1) * SECTOR, (byte) 0);
         Files.write(file, stored);
 
-        assertThat(raft.readLog(entry -> {}).entries())
+        assertThat(acceptedEntries())
             .as("%s bytes, sector %s", size, sector)
             .isEqualTo(intactEntries(stored));
       }
@@ -133,6 +138,7 @@ class MissingSectorsTest {
       assertThat(offline.contents().lastIndex()).isEqualTo(FIRST);
     }
 
+    assertThat(acceptedEntries()).isOne();
     start();
 
     assertThat(RatisSegment.read(file)).isEqualTo(segment.entries().subList(0, 1));
@@ -178,6 +184,7 @@ class MissingSectorsTest {
     new CommitRecord(raft).raiseTo(FIRST);
     Files.write(file, withoutSectorOf(1));
 
+    assertThat(acceptedEntries()).isOne();
     start();
 
     assertThat(file).hasSize(segment.offset(1));
@@ -296,6 +303,17 @@ class MissingSectorsTest {
         out -> SnapshotWriter.write(KvState.empty().view(SmallState.TERM, index), out));
   }
 
+  /** Returns how many entries a start accepts. A salvage must end with the same entry. */
+  private long acceptedEntries() throws IOException {
+    long entries = raft.readLog(entry -> {}).entries();
+    try (Salvage salvage = Salvage.open(directory, LongSteps.logged())) {
+      assertThat(salvage.findIntact().index())
+          .as("the last index of a salvage, seed %s", seed)
+          .isEqualTo(FIRST - 1 + entries);
+    }
+    return entries;
+  }
+
   private void start() throws IOException {
     Peer self = new Peer("n1", "h:1", "h:2");
     raft.prepare(self, List.of(self), false);
@@ -311,5 +329,21 @@ class MissingSectorsTest {
       assertThatThrownBy(offline::contents).isInstanceOf(DataDirectoryException.class);
     }
     assertThat(file).hasBinaryContent(content);
+  }
+
+  /** Counts the bytes that the searches for an intact entry pass over. */
+  private static final class CountedSearches extends SegmentBytes {
+    long searched;
+
+    CountedSearches(byte[] data) {
+      super(data);
+    }
+
+    @Override
+    @Nullable Intact findIntact(int entry, long index) {
+      Intact found = super.findIntact(entry, index);
+      searched += (found == null ? written() : found.end()) - entry;
+      return found;
+    }
   }
 }

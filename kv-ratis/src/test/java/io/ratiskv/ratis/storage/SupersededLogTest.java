@@ -8,6 +8,7 @@ import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import io.ratiskv.statemachine.runtime.DurableFiles;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.DamagedSnapshotsException;
 import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import io.ratiskv.statemachine.snapshot.StartingSnapshot;
@@ -40,10 +41,10 @@ class SupersededLogTest {
   @BeforeEach
   void writeSnapshot() throws IOException {
     ServerIdentity server = new ServerIdentity("c", "n1");
-    raft =
-        new RaftDirectory(
-            directory, new Incarnation(server, "", Incarnation.Status.JOINED, Map.of(), true, 0));
-    Files.createDirectory(raft.log());
+    Incarnation owner = new Incarnation(server, "0", Incarnation.Status.JOINED, Map.of(), true, 0);
+    owner.write(directory);
+    raft = RaftDirectory.in(directory, owner);
+    Files.createDirectories(raft.log());
     Files.createDirectory(raft.snapshots());
     Files.write(raft.voteFile(), new RaftDirectory.Vote(9, "").text());
     DurableFiles.write(snapshot(), out -> SnapshotWriter.write(KvState.empty().view(5, 10), out));
@@ -101,7 +102,7 @@ class SupersededLogTest {
     write("4:5-14+");
     Files.write(snapshot(), new byte[100]);
 
-    assertThatThrownBy(this::prepare).isInstanceOf(DataDirectoryException.class);
+    assertThatThrownBy(this::start).isInstanceOf(DataDirectoryException.class);
     assertThat(segments()).isEqualTo("5+");
   }
 
@@ -109,7 +110,7 @@ class SupersededLogTest {
   void aFirstStartLeavesTheCheckOfItsOnlySnapshotToTheLoad() throws IOException {
     Files.write(snapshot(), new byte[100]);
 
-    prepare();
+    start();
 
     assertThatThrownBy(() -> StartingSnapshot.load(raft.snapshots(), OptionalLong.empty()))
         .isInstanceOf(DamagedSnapshotsException.class);
@@ -120,16 +121,16 @@ class SupersededLogTest {
   void aCorruptSnapshotBesideADatabaseIsRejectedBeforeTheLoad() throws IOException {
     Files.write(snapshot(), new byte[100]);
     Files.createDirectory(raft.database().path());
-    Files.writeString(directory.resolve("db.corrupt"), "so that no engine has to open it");
+    Files.writeString(raft.path().resolve("db.corrupt"), "so that no engine has to open it");
 
-    assertThatThrownBy(this::prepare).hasMessageContaining("an intact snapshot");
+    assertThatThrownBy(this::start).hasMessageContaining("an intact snapshot");
   }
 
   @Test
   void nothingIsDeletedIfEntriesAfterTheSnapshotAreMissing() throws IOException {
     write("4:1-4 5:5-10 5:13-14+");
 
-    assertThatThrownBy(this::prepare).hasMessageContaining("a segment that continues");
+    assertThatThrownBy(this::start).hasMessageContaining("a segment that continues");
     assertThat(segments()).isEqualTo("1-4 5-10 13+");
   }
 
@@ -140,7 +141,7 @@ class SupersededLogTest {
         out -> SnapshotWriter.write(KvState.empty().view(3, 3), out));
     write("3:1-2 5:5-12+");
 
-    assertThatThrownBy(this::prepare).hasMessageContaining("a segment that continues");
+    assertThatThrownBy(this::start).hasMessageContaining("a segment that continues");
     assertThat(segments()).isEqualTo("1-2 5+");
   }
 
@@ -182,8 +183,8 @@ class SupersededLogTest {
     LogEntryProto.Builder stored = LogEntryProto.newBuilder().setIndex(90);
     stored.getConfigurationEntryBuilder().addPeers(SELF.raftPeer().getRaftPeerProto());
     Files.write(raft.membersFile(), stored.build().toByteArray());
-    Files.createDirectory(directory.resolve("sm.tmp1"));
-    Files.move(raft.snapshots(), directory.resolve("sm.tmp2"));
+    Files.createDirectory(raft.path().resolve("sm.tmp1"));
+    Files.move(raft.snapshots(), raft.path().resolve("sm.tmp2"));
 
     prepare();
 
@@ -195,10 +196,10 @@ class SupersededLogTest {
   void aFoundingMemberThatHasLostEveryConfigurationDoesNotStart() throws IOException {
     Incarnation founder =
         new Incarnation(raft.owner().server(), "", Incarnation.Status.INITIAL, Map.of(), true, 0);
-    raft = new RaftDirectory(directory, founder);
+    raft = new RaftDirectory(raft.path(), founder);
     write("5:8-12+");
 
-    assertThatThrownBy(this::prepare)
+    assertThatThrownBy(this::start)
         .hasMessageContaining("raft-meta.conf")
         .hasMessageContaining("rejoin");
   }
@@ -217,8 +218,20 @@ class SupersededLogTest {
     }
   }
 
-  private String prepare() throws IOException {
+  private void start() throws IOException {
     raft.prepare(SELF, List.of(SELF), false);
+  }
+
+  /** Returns the segments that a start keeps. A salvage before it must end with the same entry. */
+  private String prepare() throws IOException {
+    long salvaged;
+    try (Salvage salvage = Salvage.open(directory, LongSteps.logged())) {
+      salvaged = salvage.findIntact().index();
+    }
+    start();
+    assertThat(salvaged)
+        .as("the last index of a salvage")
+        .isEqualTo(Math.max(10, raft.readLog(entry -> {}).lastIndex()));
     return segments();
   }
 

@@ -226,7 +226,7 @@ class TornEntryTest {
     segment = RatisSegment.of(List.of(RatisSegment.entry(1000, new byte[40]), last));
   }
 
-  /** The intact entries after the corrupt one must not be removed. */
+  /** No entry may be removed whose content is intact. */
   @Test
   void aCorruptLengthThatReachesIntoThePreallocatedSpaceIsRejected() throws IOException {
     for (int i = 0; i < segment.count(); i++) {
@@ -240,14 +240,15 @@ class TornEntryTest {
           int at = segment.offset(i);
           System.arraycopy(lengthBytes, 0, corrupt, at, lengthBytes.length);
           System.arraycopy(rest, 0, corrupt, at + lengthBytes.length, rest.length);
-          if (extra == 1 && i < segment.count() - 1) {
+          if (extra == 1) {
             corrupt[at + lengthBytes.length + 12] ^= 1;
           }
-          if (i == segment.count() - 1) {
-            // No intact entry follows the last one, so the repair may treat it as torn.
-            assertKeeps(i, corrupt, "length " + length + " of " + i);
+          String what = "length " + length + " of entry " + i + ", seed " + seed;
+          if (extra == 1 && i == segment.count() - 1) {
+            // Nothing intact remains, so it looks like the start of a longer entry.
+            assertTrimmed(corrupt, what);
           } else {
-            assertRejected(corrupt, "length " + length + " of entry " + i, at);
+            assertRejected(corrupt, what, at);
           }
         }
       }
