@@ -10,6 +10,7 @@ import io.ratiskv.testing.Slow;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -87,6 +88,9 @@ class ProcessesIT {
       ServerProcess torn = servers.get("n2");
       long zeroed = zeroTail(KvProcesses.newest(torn, "log_inprogress_").orElseThrow().toFile(), 6);
       assertThat(zeroed).isPositive();
+      // A real tear precedes the record of its entry.
+      Files.deleteIfExists(
+          KvProcesses.newest(torn, "log-checked").orElseThrow().resolveSibling("committed"));
       for (ServerProcess server : servers.all()) {
         servers.start(server);
       }

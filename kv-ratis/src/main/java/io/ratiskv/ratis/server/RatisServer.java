@@ -34,6 +34,7 @@ import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.util.ExitUtils;
@@ -53,6 +54,7 @@ public final class RatisServer implements Closeable {
   private final RaftGroupId group;
   private final PeerGate gate;
   private final StorageWatch files;
+  private final CommitRecorder recorder;
   private final RaftMetaGuard guard;
   private final RaftPorts ports;
   private final RaftServer server;
@@ -80,7 +82,9 @@ public final class RatisServer implements Closeable {
       throws IOException {
     this.group = directory.incarnation().raftGroup();
     this.gate = gate;
-    this.files = new StorageWatch(new CommitRecord(directory), fatal);
+    CommitRecord record = new CommitRecord(directory);
+    this.files = new StorageWatch(record, fatal);
+    this.recorder = new CommitRecorder(record);
     this.guard = new RaftMetaGuard(directory, gate::close, files);
     guard.reserve();
     RaftProperties properties = RaftSettings.withStorage(directory.raft());
@@ -149,6 +153,8 @@ public final class RatisServer implements Closeable {
       DivisionWorkarounds.start(division);
       writing = new WritingThread(division);
       files.start(division);
+      RaftLog log = division.getRaftLog();
+      recorder.start(log::getLastCommittedIndex, log::getSnapshotIndex);
     } catch (IOException | RuntimeException e) {
       // Ratis wraps the state machine's exceptions.
       for (Throwable cause = e; cause != null; cause = cause.getCause()) {
@@ -223,13 +229,15 @@ public final class RatisServer implements Closeable {
     // Restore the metadata files now too, because closing Ratis can take a long time.
     guard.checkStopped();
     RaftServer.Division division = started;
-    awaitRoleChange();
-    server.close();
-    if (division != null) {
-      awaitClosed(division);
+    try (recorder) {
+      awaitRoleChange();
+      server.close();
+      if (division != null) {
+        awaitClosed(division);
+      }
+      InterruptedClose.complete(server, group);
+      guard.checkStopped();
     }
-    InterruptedClose.complete(server, group);
-    guard.checkStopped();
     files.stopped();
   }
 

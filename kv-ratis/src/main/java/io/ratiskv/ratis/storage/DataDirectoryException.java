@@ -30,6 +30,11 @@ public class DataDirectoryException extends IOException {
    * @param where a path, optionally with an offset in the file
    */
   static DataDirectoryException lost(Object where, String expected, String found) {
+    return lost(where, expected, found, "");
+  }
+
+  /** Like {@link #lost(Object, String, String)}, with sentences about a likely cause. */
+  static DataDirectoryException lost(Object where, String expected, String found, String cause) {
     return new DataDirectoryException(
         where
             + ": expected "
@@ -38,6 +43,7 @@ public class DataDirectoryException extends IOException {
             + found
             + "; nothing was changed. Acknowledged writes or votes may be missing. If the files"
             + " were moved, move them back; otherwise let it rejoin the cluster. "
+            + (cause.isEmpty() ? "" : cause + ". ")
             + DamagedSnapshotsException.LAST_COPY,
         true);
   }

@@ -166,7 +166,7 @@ public final class OfflineData implements AutoCloseable {
   }
 
   /**
-   * Checks that the data reaches as far as it did when the server stopped.
+   * Checks that the data reaches the commit index that the server has recorded.
    *
    * @throws DataDirectoryException if acknowledged writes are missing
    */

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  *   raft-meta.conf   a LogEntryProto with the members; absent until a joining server has them
  * log-checked        empty; present once the log is known to have no uncommitted entries below a
  *                    snapshot, which releases before 0.5.0 could leave
- * committed          how far the data reached when the server stopped; see CommitRecord
+ * committed          how far the data must reach; see CommitRecord
  * sm/                the snapshots
  * db/                the disk engine's snapshot; see DatabaseDirectory
  * </pre>

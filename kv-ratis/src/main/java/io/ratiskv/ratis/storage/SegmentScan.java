@@ -81,10 +81,8 @@ final class SegmentScan {
     while (next <= segment.last() && end < bytes.written()) {
       Content content = bytes.contentAt(end);
       if (content == null || !bytes.isIntact(content)) {
-        isTorn = segment.isOpen() && isTornWrite();
-        if (!isTorn) {
-          throw corruption("entry " + next + " or a torn write of it", "other bytes");
-        }
+        checkTornWrite();
+        isTorn = true;
         return;
       }
       TermIndex found = bytes.positionAt(content.start());
@@ -110,9 +108,21 @@ final class SegmentScan {
    * A write that is cut short leaves a shorter log, which {@link CommitRecord} and {@link
    * SupersededLog} judge. Missing sectors can hide intact entries from them.
    */
-  private boolean isTornWrite() throws IOException {
+  private void checkTornWrite() throws IOException {
     TornWrite write = new TornWrite(bytes, end, next);
-    return write.isCutShort() || (write.lacksSectors() && committed.index() < next);
+    if (segment.isOpen() && write.isCutShort()) {
+      return;
+    }
+    if (!segment.isOpen() || !write.lacksSectors()) {
+      throw corruption("entry " + next + " or a torn write of it", "other bytes");
+    }
+    if (committed.index() >= next) {
+      throw DataDirectoryException.lost(
+          segment.file() + ", offset " + end,
+          "entry " + next + ", which the server had committed and synced",
+          "sectors of zeros",
+          CommitRecord.LOST_BY_DISK);
+    }
   }
 
   private DataDirectoryException corruption(String expected, String found) {

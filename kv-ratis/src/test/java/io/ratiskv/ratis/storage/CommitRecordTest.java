@@ -13,6 +13,7 @@ import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -120,6 +121,61 @@ class CommitRecordTest {
 
     assertThat(record.read()).isEqualTo(4);
     assertThat(directory.resolve("committed.tmp")).doesNotExist();
+  }
+
+  @Test
+  void aRefusalNamesADiskThatIgnoresFlushesAndTheFork() throws IOException {
+    record.raiseTo(7);
+
+    assertThatThrownBy(this::prepare)
+        .hasMessageContainingAll("ignores flushes", "fork a new cluster from all")
+        .hasMessageNotContaining("stopped");
+  }
+
+  @Test
+  void aRunningServerOverwritesTheRecordUnlessItsLengthChanges() throws IOException {
+    record.raiseWithoutSync(5);
+    Object first = identity();
+
+    record.raiseWithoutSync(9);
+    assertThat(record.read()).isEqualTo(9);
+    assertThat(identity()).isEqualTo(first);
+
+    record.raiseWithoutSync(10);
+    assertThat(record.read()).isEqualTo(10);
+    assertThat(identity()).isNotEqualTo(first);
+  }
+
+  @Test
+  void aRunningServerNeverLowersTheRecord() {
+    record.raiseTo(6);
+    record.raiseWithoutSync(3);
+
+    assertThat(record.read()).isEqualTo(6);
+  }
+
+  @Test
+  void aHardLinkedCopyKeepsItsOlderRecord() throws IOException {
+    record.raiseWithoutSync(4);
+    Path copy = Files.createLink(directory.resolve("copy"), file);
+
+    record.raiseWithoutSync(6);
+
+    assertThat(record.read()).isEqualTo(6);
+    assertThat(copy).content().contains("index=4");
+  }
+
+  @Test
+  void aRunningServerReplacesACorruptRecordOfAnyLength() throws IOException {
+    Files.writeString(file, "x".repeat(100));
+
+    record.raiseWithoutSync(10);
+
+    assertThat(record.read()).isEqualTo(10);
+  }
+
+  private Object identity() throws IOException {
+    return Files.readAttributes(file, BasicFileAttributes.class).fileKey();
   }
 
   private void writeSnapshot(long term, long index) throws IOException {

@@ -176,6 +176,7 @@ class MissingSectorsTest {
     new CommitRecord(raft).raiseTo(FIRST + 1);
 
     assertRejected(withoutSectorOf(1));
+    assertThatThrownBy(this::start).hasMessageContainingAll("sectors of zeros", "ignores flushes");
   }
 
   @Test
