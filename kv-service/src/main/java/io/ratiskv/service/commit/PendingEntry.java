@@ -30,7 +30,7 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
 
   private final CommitQueue queue;
   private final long createdNanos;
-  private final LogEntry.Builder logEntry = LogEntry.newBuilder();
+  private final LogEntry.Builder logEntry;
   private final List<Request.Write> writes = new ArrayList<>();
 
   /** For each write, its position among all writes that have entered an entry. */
@@ -52,7 +52,7 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
   private boolean hasOutcome;
 
   /**
-   * Creates an empty entry that carries the leader's digest, for replicas to compare with theirs.
+   * Creates an entry without writes.
    *
    * @param lastRead the number of the last read that has arrived
    */
@@ -60,10 +60,19 @@ final class PendingEntry implements EntryListener, CommitQueue.Step {
     this.lastRead = lastRead;
     this.queue = queue;
     this.createdNanos = now;
+    this.logEntry = withCheck(digest);
+  }
+
+  /**
+   * Begins a log entry with the leader's digest, which every entry carries. Replicas compare it
+   * with theirs. After a crash, it also proves that the entries up to its index were committed.
+   */
+  static LogEntry.Builder withCheck(KvState.DigestAt digest) {
+    LogEntry.Builder entry = LogEntry.newBuilder();
     if (digest.index() > 0) {
-      logEntry.setCheck(
-          DigestCheck.newBuilder().setIndex(digest.index()).setDigest(digest.digest()));
+      entry.setCheck(DigestCheck.newBuilder().setIndex(digest.index()).setDigest(digest.digest()));
     }
+    return entry;
   }
 
   boolean hasRoomFor(Request.Write write) {

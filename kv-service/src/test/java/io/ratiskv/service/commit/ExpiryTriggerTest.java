@@ -37,6 +37,20 @@ class ExpiryTriggerTest {
     assertThat(entry.entry().getCommandsCount()).isZero();
   }
 
+  /** Otherwise damage before any number of such entries could pass as a torn write. */
+  @Test
+  void anEntryThatOnlyRecordsTheTimeProvesThatTheAppliedEntriesAreCommitted() throws Exception {
+    trigger.check();
+    raft.apply(raft.next());
+    var applied = raft.state().digest();
+
+    var unused = committer.submitEmpty(FeatureLevel.BASIC);
+
+    var check = raft.next().entry().getCheck();
+    assertThat(check.getIndex()).isPositive().isEqualTo(applied.index());
+    assertThat(check.getDigest()).isEqualTo(applied.digest());
+  }
+
   @Test
   void theClusterTimeIsRecordedPeriodicallyWhileAnExpiryIsPending() throws Exception {
     next.set(TimeUnit.HOURS.toMillis(1));
