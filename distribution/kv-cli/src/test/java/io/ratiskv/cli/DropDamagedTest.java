@@ -97,6 +97,42 @@ class DropDamagedTest {
   }
 
   @Test
+  void theConclusionCountsTheLaterWritesOfACopyThatIsNotTaken() throws IOException {
+    Path older = copy(Engine.MEMORY, "older");
+    Path newer = copy(Engine.MEMORY, "newer");
+    try (KvServer unused = start(newer, Engine.MEMORY);
+        KvClient kv = client()) {
+      kv.append("words", "SIXTH ");
+    }
+    damage(newer, "log_.*", "THIRD");
+
+    Run run = fork("--from", newer.toString(), "--from", older.toString(), "--drop-damaged");
+
+    assertThat(run.out())
+        .containsPattern("older: last intact entry .*; taken")
+        .contains("Any later writes are lost")
+        .doesNotContain("no later write");
+  }
+
+  @Test
+  void aPlainForkTakesACopyWhoseRecordIsNewerThanItsLogAndWarns() throws IOException {
+    Path early = copy(Engine.MEMORY, "early");
+    Path late = copy(Engine.MEMORY, "late");
+    try (KvServer unused = start(late, Engine.MEMORY);
+        KvClient kv = client()) {
+      kv.append("words", "SIXTH ");
+    }
+    Path record =
+        walk(late).stream().filter(file -> file.endsWith("committed")).findAny().orElseThrow();
+    Files.copy(record, early.resolve(late.relativize(record)));
+
+    Run run = fork("--from", early.toString());
+
+    assertThat(run.err()).contains("lacks acknowledged writes", "ignores --join");
+    assertThat(forkedWords(Engine.MEMORY)).isEqualTo("FIRST SECOND THIRD FOURTH FIFTH ");
+  }
+
+  @Test
   void aPlainForkAndAVerificationReportATornWrite() throws IOException {
     Path data = copy(Engine.MEMORY, "data");
     for (Path file : walk(data)) {
@@ -169,11 +205,15 @@ class DropDamagedTest {
     return directory.resolve(name);
   }
 
-  /** Omits RocksDB's record of its options, which a running server replaces and never reads. */
+  /**
+   * Omits RocksDB's record of its options, which a running server replaces and never reads. Also
+   * omits the record of the commit index, which may or may not exist yet.
+   */
   private static void copy(Path from, Path to) throws IOException {
     Files.copy(from, to);
     if (Files.isDirectory(from)) {
-      for (String child : from.toFile().list((parent, name) -> !name.startsWith("OPTIONS-"))) {
+      for (String child :
+          from.toFile().list((parent, name) -> !name.matches("OPTIONS-.*|committed.*"))) {
         copy(from.resolve(child), to.resolve(child));
       }
     }

@@ -21,11 +21,18 @@ final class ContinuousReport {
   private ContinuousReport() {}
 
   /**
+   * The result of an examination.
+   *
+   * @param isTorn whether a torn last record was ignored, which does not change the exit code
+   */
+  record Result(ExitCode code, boolean isTorn) {}
+
+  /**
    * Checks all files, and prints the restorable ranges.
    *
    * @param rehearsal where to replay each range; null for no replay
    */
-  static ExitCode examine(
+  static Result examine(
       Path path, ReplayState.@Nullable Storage rehearsal, boolean json, Shell shell)
       throws IOException {
     LongSteps steps = new LongSteps(shell::note);
@@ -36,20 +43,33 @@ final class ContinuousReport {
       faults.add(path + " has no intact full backup, so nothing can be restored");
     }
     int gaps = inventory.gaps().size();
-    String verdict = "a continuous backup" + (gaps == 0 ? "" : " with " + Count.of(gaps, "gap"));
+    String tear = inventory.tear();
+    List<String> flaws = new ArrayList<>();
+    if (gaps > 0) {
+      flaws.add(Count.of(gaps, "gap"));
+    }
+    if (tear != null) {
+      flaws.add("a torn last record");
+    }
+    String verdict =
+        "a continuous backup" + (flaws.isEmpty() ? "" : " with " + String.join(" and ", flaws));
     if (rehearsal != null && faults.isEmpty()) {
       int compared = 0;
       for (Inventory.Range range : inventory.ranges()) {
         compared += Rehearsal.run(directory, range, rehearsal, steps);
       }
       verdict =
-          (gaps == 0 ? "whole, " + verdict : verdict + ",")
+          (flaws.isEmpty() ? "whole, " + verdict : verdict + ",")
               + " whose log reproduced "
               + Count.of(compared, "full backup");
     }
     shell.say(json ? json(path, inventory, faults).toString() : words(path, verdict, inventory));
+    List<Inventory.Range> ranges = inventory.ranges();
+    if (tear != null && !ranges.isEmpty()) {
+      shell.note(Inventory.tearWarning(tear, ranges.get(ranges.size() - 1).last()));
+    }
     faults.forEach(fault -> shell.note("error: " + fault));
-    return faults.isEmpty() ? ExitCode.DONE : ExitCode.DATA_UNUSABLE;
+    return new Result(faults.isEmpty() ? ExitCode.DONE : ExitCode.DATA_UNUSABLE, tear != null);
   }
 
   private static String words(Path path, String verdict, Inventory inventory) {

@@ -3,6 +3,7 @@ package io.ratiskv.cli.backup;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.ratis.storage.OfflineData;
 import io.ratiskv.ratis.storage.Salvage;
 import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
@@ -52,12 +53,13 @@ final class Fork {
   }
 
   /** Forks the whole data of a directory. Fails if any of them is damaged. */
-  void of(List<Path> directories) throws IOException {
+  void createFromWholeData(List<Path> directories) throws IOException {
     List<Survivor> survivors = new ArrayList<>();
     for (Path path : directories) {
       try (OfflineData directory = OfflineData.open(path, new LongSteps(shell::note))) {
         OfflineData.Contents contents = directory.contents();
         OfflineReport.tear(path, contents.log()).ifPresent(shell::note);
+        warnIfIncomplete(path, directory, contents);
         survivors.add(
             new Survivor(
                 path,
@@ -71,14 +73,27 @@ final class Fork {
     if (best.index() < 0) {
       throw unusable("the directories have neither a snapshot nor a log");
     }
-    String name = checkOptions(survivors);
+    String name = clusterName(survivors);
+    options.check(name);
     try (OfflineData directory = OfflineData.open(best.directory(), new LongSteps(shell::note))) {
       options.create(shell, RestoreProgress.of(directory.source(options.scratch()), shell), name);
     }
   }
 
+  /** A server would reject such data. But it is consistent, and may be all that is left. */
+  private void warnIfIncomplete(Path path, OfflineData directory, OfflineData.Contents contents)
+      throws IOException {
+    try {
+      directory.checkComplete(contents);
+    } catch (DataDirectoryException e) {
+      shell.note(
+          "warning: the data of %s ends before the commit index that its server had recorded, so it lacks acknowledged writes"
+              .formatted(path));
+    }
+  }
+
   /** Forks the intact part of a directory, and prints what was kept and what was dropped. */
-  void ofIntactParts(List<Path> directories) throws IOException {
+  void createFromIntactParts(List<Path> directories) throws IOException {
     List<Survivor> survivors = new ArrayList<>();
     List<Salvage.Part> parts = new ArrayList<>();
     for (Path path : directories) {
@@ -101,7 +116,8 @@ final class Fork {
           "no directory has an intact snapshot or database, and a log alone is no complete state."
               + " Restore a backup");
     }
-    String name = checkOptions(survivors);
+    String name = clusterName(survivors);
+    options.check(name);
     Salvage.Part part = parts.get(survivors.indexOf(best));
     try (Salvage directory = Salvage.open(best.directory(), new LongSteps(shell::note))) {
       SnapshotSource state = directory.source(part, options.scratch());
@@ -109,7 +125,8 @@ final class Fork {
           "Kept the data up to version %s. %s"
               .formatted(
                   state.summary().version(),
-                  part.isCut()
+                  // A log that is damaged early can be longer than the one that is taken.
+                  parts.stream().anyMatch(Salvage.Part::isCut)
                       ? "Any later writes are lost, even if they were acknowledged."
                       : "The files show no later write, but would not show a log that has lost its end."));
       options.create(shell, RestoreProgress.of(state, shell), name);
@@ -147,23 +164,20 @@ final class Fork {
     return best;
   }
 
-  /** Validates the options, and returns the name of the new cluster. */
-  private String checkOptions(List<Survivor> survivors) throws IOException {
-    String name =
-        cluster != null
-            ? cluster
-            : survivors.stream()
-                .map(Survivor::cluster)
-                .filter(Objects::nonNull)
-                .findFirst()
-                .orElseThrow(
-                    () ->
-                        new CommandException(
-                            ExitCode.USAGE,
-                            "the identity file is corrupt or missing, so the name of the cluster is"
-                                + " unknown: specify it with --cluster"));
-    options.check(name);
-    return name;
+  /** Returns the name of the new cluster. */
+  private String clusterName(List<Survivor> survivors) {
+    return cluster != null
+        ? cluster
+        : survivors.stream()
+            .map(Survivor::cluster)
+            .filter(Objects::nonNull)
+            .findFirst()
+            .orElseThrow(
+                () ->
+                    new CommandException(
+                        ExitCode.USAGE,
+                        "the identity file is corrupt or missing, so the name of the cluster is"
+                            + " unknown: specify it with --cluster"));
   }
 
   private static CommandException unusable(String reason) {

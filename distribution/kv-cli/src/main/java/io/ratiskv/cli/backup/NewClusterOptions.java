@@ -118,6 +118,9 @@ final class NewClusterOptions {
             + into
             + "; no server was started. The epoch is a random id that distinguishes the new"
             + " cluster from the old one");
+    shell.note(
+        "if a host of the old cluster is to join the new one, move its old data elsewhere first."
+            + " A server with data ignores --join, and can revive the old cluster");
   }
 
   private void printStart(Shell shell, String cluster, List<Member> members) {

@@ -123,9 +123,9 @@ public final class OfflineCommand {
         () -> {
           Fork fork = new Fork(shell, options, cluster);
           if (dropsDamaged) {
-            fork.ofIntactParts(from);
+            fork.createFromIntactParts(from);
           } else {
-            fork.of(from);
+            fork.createFromWholeData(from);
           }
           return ExitCode.DONE.number();
         });
@@ -141,11 +141,14 @@ public final class OfflineCommand {
     ExitCode worst = ExitCode.DONE;
     for (Path path : paths) {
       ExitCode code;
+      boolean isTorn = false;
       try {
         if (Files.isRegularFile(path)) {
           code = examineBackup(path, verifies, json);
         } else if (BackupDirectory.isAt(path)) {
-          code = ContinuousReport.examine(path, replay, json, shell);
+          ContinuousReport.Result result = ContinuousReport.examine(path, replay, json, shell);
+          code = result.code();
+          isTorn = result.isTorn();
         } else {
           code = examineDirectory(path, verifies, json);
         }
@@ -156,7 +159,7 @@ public final class OfflineCommand {
       } catch (OutOfMemoryError e) {
         throw OfflineReport.outOfMemory(path.toString(), e);
       }
-      if (verifies && !json && code == ExitCode.DONE) {
+      if (verifies && !json && code == ExitCode.DONE && !isTorn) {
         shell.note(path + " is intact: no corruption was found");
       }
       worst = code.compareTo(worst) > 0 ? code : worst;

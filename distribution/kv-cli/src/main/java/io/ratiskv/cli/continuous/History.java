@@ -30,6 +30,7 @@ public final class History {
   private final BackupDirectory directory;
   private final KeyRange keys;
   private final Consumer<PastChange> listener;
+  private final Consumer<String> notes;
 
   /** The first position to report; null for the oldest. */
   private final @Nullable Limit since;
@@ -67,6 +68,7 @@ public final class History {
     this.directory = directory;
     this.keys = keys;
     this.listener = listener;
+    this.notes = notes;
     this.since = since == null ? null : HistoryBounds.since(directory, since, notes);
     if (until != null) {
       until.explain(notes);
@@ -119,7 +121,9 @@ public final class History {
               "the log ends at entry " + state.index() + ", before " + since.name());
         }
         if (replay.isAtEnd()) {
-          return new Result(gaps, new Replay.Stop(state.view(), state.millis()).toString());
+          Replay.Stop logEnd = new Replay.Stop(state.view(), state.millis());
+          replay.reportTear(logEnd, notes);
+          return new Result(gaps, logEnd.toString());
         }
         gaps.add(String.valueOf(replay.interruption("").getMessage()));
         backup =

@@ -47,6 +47,9 @@ public final class Inventory {
   /** The faults, by the first entry that they affect. */
   private final NavigableMap<Long, String> faults = new TreeMap<>();
 
+  /** Describes a torn record at the end of the newest log file; null if there is none. */
+  private @Nullable String tear;
+
   private Inventory(long epoch) {
     this.epoch = epoch;
   }
@@ -73,6 +76,13 @@ public final class Inventory {
       inventory.readBackup(backup, steps);
     }
     return inventory;
+  }
+
+  /** Returns the warning about a torn record, which ends the log after a state. */
+  public static String tearWarning(String tear, Bound reached) {
+    return ("warning: %s. Ignoring it, so the log ends at %s. Its writes are missing, even if the"
+            + " cluster has acknowledged them")
+        .formatted(tear, reached);
   }
 
   public long epoch() {
@@ -105,6 +115,14 @@ public final class Inventory {
     return List.copyOf(faults.values());
   }
 
+  /**
+   * Describes the torn record that is ignored at the end of the log; null if there is none. It is
+   * no fault, because a power failure can leave it, but it may be damage to a synced record.
+   */
+  public @Nullable String tear() {
+    return tear;
+  }
+
   /** Describes the faults that begin within a span of entries, both inclusive. */
   List<String> faults(long firstIndex, long lastIndex) {
     return List.copyOf(faults.subMap(firstIndex, true, lastIndex, true).values());
@@ -121,6 +139,7 @@ public final class Inventory {
     String after = "";
     for (LogFile file : logs) {
       long lastIndex = runs.isEmpty() ? oldestBackupIndex : lastIndex();
+      tear = null;
       try (LogFile.Reader reader = file.open()) {
         reader.checkEpoch(epoch);
         long previousIndex = reader.header().previousIndex();
@@ -135,7 +154,7 @@ public final class Inventory {
         for (LogRecord found = reader.next(); found != null; found = reader.next()) {
           add(found.frame());
         }
-        String tear = reader.tear();
+        tear = reader.tear();
         after = tear == null ? after : tear + ", or ";
       } catch (DamagedLogException e) {
         damage = damage == null ? e.getMessage() : damage + "; " + e.getMessage();

@@ -59,6 +59,11 @@ final class LogCursor implements Closeable {
     return !isDamaged && files.isEmpty();
   }
 
+  /** Describes the torn record at which {@link #next} has returned null; null if there is none. */
+  @Nullable String tear() {
+    return reader == null ? null : reader.tear();
+  }
+
   /** Changes files as early as possible, and so never reads what a killed writer left behind. */
   private @Nullable LogRecord nextRecord() throws IOException {
     if (!files.isEmpty() && files.element().firstIndex() <= nextIndex) {

@@ -44,6 +44,10 @@ public final class PointException extends IOException {
     sentences.addAll(
         inventory.faults(
             before == null ? 0 : before.index(), after == null ? index : after.index()));
+    String tear = inventory.tear();
+    if (tear != null && index > inventory.lastIndex()) {
+      sentences.add(tear);
+    }
     List<String> points =
         Stream.of(before, after)
             .filter(bound -> bound != null)

@@ -26,10 +26,14 @@ public final class Replay implements Closeable {
    * @param millis when it was reached, in milliseconds since 1970; 0 if that is unknown
    */
   public record Stop(SnapshotView view, long millis) {
+    private Bound bound() {
+      return new Bound(view.index(), view.summary().version(), millis);
+    }
+
     /** Returns its version and time. */
     @Override
     public String toString() {
-      return new Bound(view.index(), view.summary().version(), millis).toString();
+      return bound().toString();
     }
   }
 
@@ -134,9 +138,10 @@ public final class Replay implements Closeable {
   /**
    * Replays up to the point. The operations of one batch are included together or not at all.
    *
+   * @param notes receives a warning if the log ends in a torn record
    * @throws PointException if the log does not reach the point
    */
-  public Stop run() throws IOException {
+  public Stop run(Consumer<String> notes) throws IOException {
     LastState last = new LastState();
     long firstVersion = version();
     while (!limit.isReachedBy(state.index(), version())) {
@@ -152,9 +157,19 @@ public final class Replay implements Closeable {
         version() < limit.version() || last.stop == null
             ? new Stop(state.view(), state.millis())
             : last.stop;
-    return stop.millis() == 0 && stop.view().summary().version() == firstVersion
-        ? new Stop(stop.view(), backupMillis())
-        : stop;
+    if (stop.millis() == 0 && stop.view().summary().version() == firstVersion) {
+      stop = new Stop(stop.view(), backupMillis());
+    }
+    reportTear(stop, notes);
+    return stop;
+  }
+
+  /** Warns if the replay has ended because it met a torn record. */
+  void reportTear(Stop end, Consumer<String> notes) {
+    String tear = log.tear();
+    if (tear != null) {
+      notes.accept(Inventory.tearWarning(tear, end.bound()));
+    }
   }
 
   /**

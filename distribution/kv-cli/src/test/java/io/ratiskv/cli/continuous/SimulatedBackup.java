@@ -138,7 +138,7 @@ final class SimulatedBackup implements AutoCloseable {
     Map<String, String> keys = new TreeMap<>();
     var memory = new ReplayState.Storage(Long.MAX_VALUE, directory);
     try (Replay replay = Replay.before(files(), before, memory, note -> {});
-        KeyWalk walk = replay.run().view().values().walk(KeyRange.ALL, false)) {
+        KeyWalk walk = replay.run(note -> {}).view().values().walk(KeyRange.ALL, false)) {
       while (walk.next()) {
         keys.put(
             new String(walk.key().array(), UTF_8), new String(walk.value().toByteArray(), UTF_8));
