@@ -89,6 +89,19 @@ class StaleAfterRestartTest {
   }
 
   @Test
+  void aStaleBackupPassesOverAServerThatIsDownAndNamesTheOneThatItUsed() throws IOException {
+    running.remove(1).kill();
+    String endpoints = members.get(1).client() + "," + survivor;
+
+    Run backup = Run.kv("backup", "--stale", directory + "/backup", "--endpoints", endpoints);
+
+    assertThat(backup.exitCode()).as(backup.err()).isZero();
+    assertThat(backup.out()).contains(" 1 key");
+    assertThat(backup.err())
+        .contains(members.get(1).client().toString(), "the local state of n1 at " + survivor);
+  }
+
+  @Test
   void aStaleBackupOfAnOlderSnapshotWarnsThatTheLogHasLaterEntries() throws IOException {
     try (KvAdmin admin = KvAdmin.withTimeout(TIMEOUT)) {
       admin.snapshot(survivor);

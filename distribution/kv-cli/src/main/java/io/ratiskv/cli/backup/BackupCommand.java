@@ -13,6 +13,7 @@ import io.ratiskv.cli.console.SignalHook;
 import io.ratiskv.cli.continuous.ContinuousBackup;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
+import io.ratiskv.client.ServerStatus;
 import io.ratiskv.ratis.storage.BackupFile;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.runtime.DurableFiles;
@@ -72,8 +73,9 @@ public final class BackupCommand implements Callable<Integer> {
   @Option(
       names = "--stale",
       description =
-          "Back up the local state of the first server in --endpoints. This needs no quorum,"
-              + " but acknowledged writes may be missing.")
+          "Back up the local state of the first server in --endpoints that can serve it. A server"
+              + " that is silent for 20 s is tried last. This needs no quorum, but acknowledged"
+              + " writes may be missing.")
   private boolean stale;
 
   @Option(names = "--continuous", description = "Keep a continuous backup in the directory FILE.")
@@ -110,7 +112,7 @@ public final class BackupCommand implements Callable<Integer> {
             ExitCode.USAGE, "a backup is binary: redirect standard output, or specify a file");
       }
       SnapshotSummary summary =
-          stale ? leader.callFirst(this::writeStale) : leader.call(this::write);
+          stale ? leader.callFirst(this::writeStale, shell::note) : leader.call(this::write);
       Consumer<String> report = isPiped() ? shell::note : shell::say;
       report.accept(describe(file, summary));
       return ExitCode.DONE.number();
@@ -170,8 +172,10 @@ public final class BackupCommand implements Callable<Integer> {
 
   private SnapshotSummary writeStale(KvAdmin admin, String endpoint) {
     // Read the last index before the backup, so that later writes do not count as missing.
-    long lastIndex = admin.status(endpoint).raft().lastIndex();
+    ServerStatus status = admin.status(endpoint);
+    long lastIndex = status.raft().lastIndex();
     SnapshotSummary summary = write(admin, endpoint);
+    shell.note("backed up the local state of " + status.server() + " at " + endpoint);
     if (summary.index() < lastIndex) {
       shell.note(
           ("warning: the backup ends at log index %d, but the server's log continues to %d and may"

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +32,7 @@ public final class LeaderCalls implements AutoCloseable {
 
   private final Collection<String> endpoints;
   private final Duration timeout;
+  private final @Nullable Tls tls;
   private final KvAdmin admin;
   private final KvAdmin quick;
   private final EndpointFailures failures;
@@ -50,6 +52,7 @@ public final class LeaderCalls implements AutoCloseable {
     this.cluster = new ClusterIdentity(name, 0);
     this.endpoints = endpoints;
     this.timeout = timeout;
+    this.tls = tls;
     this.failures = new EndpointFailures(tls != null);
     this.admin = KvAdmin.withTimeout(timeout, tls);
     this.quick = KvAdmin.withTimeout(STATUS_TIMEOUT, tls);
@@ -87,9 +90,16 @@ public final class LeaderCalls implements AutoCloseable {
     return call(request, false, null);
   }
 
-  /** Calls the first endpoint once, whether or not it is the leader. */
-  public <R> R callFirst(BiFunction<KvAdmin, String, R> request) {
-    return request.apply(checked(admin), endpoints.iterator().next());
+  /**
+   * Calls the endpoints {@linkplain EndpointOrder in order} until a call succeeds, whether or not
+   * they are the leader.
+   *
+   * @param notes receives the reason for each endpoint that is passed over
+   * @throws KvException the failure of the last endpoint
+   */
+  public <R> R callFirst(BiFunction<KvAdmin, String, R> request, Consumer<String> notes) {
+    return new EndpointOrder(endpoints, timeout, tls)
+        .call(endpoint -> request.apply(checked(admin), endpoint), notes);
   }
 
   private <R> R call(
