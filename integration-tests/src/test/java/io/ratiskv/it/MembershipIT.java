@@ -62,6 +62,48 @@ class MembershipIT extends RejoiningServers {
         .hasMessageContaining("set servers to " + members.get(0) + "," + members.get(1));
   }
 
+  /** Follows the steps of the manual's section "Two clusters at the same addresses". */
+  @Test
+  void theRealDataReturnsAfterAllServersHaveStartedWithoutTheirVolumes() throws IOException {
+    startCluster(3, 0);
+    try (KvClient client = client()) {
+      client.put("order", "paid");
+    }
+    for (Member member : members) {
+      kill(member);
+    }
+    for (Member member : members) {
+      Files.move(data(member), folder.resolve("volume-" + member.id()));
+    }
+    startAll(members);
+    Member first = members.get(0);
+    kill(first);
+    mountVolume(first);
+    open(first, members, data(first));
+    assertThat(awaitHalt(first)).isEqualTo(Fatal.Reason.MEMBERSHIP_CONFLICT);
+    Path split = data(first).resolve("split");
+    assertThatThrownBy(() -> start(first))
+        .hasMessageContainingAll(
+            "Either can be the wrong one", "kv offline verify", "do not rejoin", "delete " + split)
+        .hasMessageNotContainingAny("new cluster", "earlier");
+
+    for (Member other : members.subList(1, 3)) {
+      kill(other);
+      mountVolume(other);
+    }
+    Files.delete(split);
+    startAll(members);
+
+    try (KvClient client = client()) {
+      assertThat(client.get("order").valueAsString()).isEqualTo("paid");
+    }
+  }
+
+  private void mountVolume(Member server) throws IOException {
+    KvProcesses.delete(data(server));
+    Files.move(folder.resolve("volume-" + server.id()), data(server));
+  }
+
   @Test
   void aClusterWithAnotherNameDoesNotStopAServerThatHasTheIdAndAddressOfItsMember()
       throws IOException {

@@ -91,12 +91,12 @@ public record FormerCluster(String sender, List<Peer> members, UUID group) {
     return Incarnation.raftGroup(cluster, epoch).getUuid().equals(group);
   }
 
-  /** Returns the remedy, for error messages. */
+  /** Returns how this server can join that cluster, for error messages. */
   public String remedy() {
     String list = members.stream().map(Peer::toString).collect(Collectors.joining(","));
-    return "To return to that cluster, set servers to "
+    return "set servers to "
         + (members.isEmpty() ? "its current members" : list)
-        + " and run 'kv rejoin'. To abandon that cluster, stop all its servers";
+        + " and run 'kv rejoin'";
   }
 
   /**

@@ -87,10 +87,7 @@ public final class LeadershipTransfer {
               }
               if (outcome == Outcome.UNKNOWN) {
                 throw unknown(
-                    id
-                        + " did not take over within "
-                        + TIMEOUT.toSeconds()
-                        + " s, but still may; 'kv status' shows the leader");
+                    id + " did not take over yet, but still may; 'kv status' shows the leader");
               }
             });
   }

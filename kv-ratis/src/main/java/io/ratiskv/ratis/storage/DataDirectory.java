@@ -9,6 +9,7 @@ import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.runtime.DurableFiles;
 import io.ratiskv.statemachine.runtime.LongSteps;
+import io.ratiskv.statemachine.snapshot.DamagedSnapshotsException;
 import java.io.File;
 import java.io.IOException;
 import java.io.SyncFailedException;
@@ -112,7 +113,8 @@ public final class DataDirectory implements AutoCloseable {
           directory,
           "an empty directory, or a data directory with its " + Incarnation.FILE_NAME,
           data.get(0).getFileName() + " and no " + Incarnation.FILE_NAME,
-          "choose another directory; if a server has used this one, run 'kv rejoin'");
+          "choose another directory; if a server has used this one, run 'kv rejoin'. "
+              + DamagedSnapshotsException.LAST_COPY);
     }
   }
 

@@ -31,7 +31,11 @@ final class SetAside {
     for (int i = 2; !isFree(aside, data); i++) {
       if (isFirst) {
         throw new DataDirectoryException(
-            "its data is corrupt for the second time. Check the disk, then delete " + name, true);
+            "its data is corrupt for the second time. If the cluster lacks some of your data, it may be in "
+                + name
+                + ", so move that elsewhere. Check the disk, then delete "
+                + name,
+            true);
       }
       aside = name.resolveSibling(name.getFileName() + "-" + i);
     }

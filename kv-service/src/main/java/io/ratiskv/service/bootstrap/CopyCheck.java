@@ -50,7 +50,9 @@ public final class CopyCheck {
           String.format(
               "%s is a copy of the data of %s, which still runs at %s, and the servers setting leads"
                   + " to its cluster. To move that server, stop it and run 'kv rejoin'. To make a"
-                  + " separate cluster, use 'kv restore' or 'kv offline fork-cluster'",
+                  + " separate cluster, use 'kv restore' or 'kv offline fork-cluster'. The running"
+                  + " server may be the outdated one: before you delete either directory, stop it and"
+                  + " compare both with 'kv offline inspect'",
               config.data(), config.id(), original.get()));
     }
   }

@@ -142,8 +142,9 @@ public final class FirstStart {
         .anyMatch(config.id()::equals)) {
       throw new MemberDataLostException(
           String.format(
-              "the data directory %s is empty, but %s is already a member of the cluster. Remove"
-                  + " that member and join under another id",
+              "the data directory %s is empty, but %s is already a member of the cluster. A new"
+                  + " server must join under another id. If this server is that member, mount its"
+                  + " volume or, if its data is lost, run 'kv rejoin'",
               config.data(), config.id()));
     }
     if (list.getRetiredList().contains(config.id())) {
@@ -169,8 +170,8 @@ public final class FirstStart {
         waiting.say(
             config.id() + " is new, and waits for",
             missing,
-            ": a new cluster starts once all of its servers run. If this server has lost its data,"
-                + " stop it and run 'kv rejoin'");
+            ": a new cluster starts once all of its servers run. If this server had data, stop"
+                + " it and check that its volume is mounted. If that data is lost, run 'kv rejoin'");
         Thread.sleep(PAUSE.toMillis());
       }
     } catch (InterruptedException e) {
@@ -226,7 +227,7 @@ public final class FirstStart {
       throw new MemberDataLostException(
           String.format(
               "the data directory %s is empty, but the cluster exists: %s at %s is a member of it."
-                  + " A"
+                  + " If this server's volume is not mounted, mount it. A"
                   + " member that lost its data may have voted or acknowledged entries, so it must"
                   + " rejoin under a new id. A server that never was a member needs --join",
               config.data(), reply.getServer(), peer.client()));

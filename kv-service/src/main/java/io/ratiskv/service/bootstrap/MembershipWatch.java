@@ -109,7 +109,9 @@ public final class MembershipWatch implements Closeable {
       throw new MemberDataLostException(
           String.format(
               "the data directory %s is empty, but %s is a member of an existing cluster (%s"
-                  + " contacted it), so it must not start a new one. %s",
+                  + " contacted it), so it must not start a new one. If its volume is not mounted,"
+                  + " mount it. If its data is lost, %s. To start a new cluster instead, stop all"
+                  + " servers of the existing one",
               config.data(), config.id(), former.sender(), former.remedy()));
     }
   }
@@ -145,9 +147,14 @@ public final class MembershipWatch implements Closeable {
       halt(
           DataDirectory.Block.SPLIT,
           String.format(
-              "%s has bootstrapped a new cluster, but is also a member of an earlier one, whose"
-                  + " leader is %s. Writes to the new cluster are not in the earlier one. %s",
-              raft.id(), former.sender(), former.remedy()));
+              // A later start appends "and delete FILE".
+              "%s is a member of two clusters: the one in its data directory, and a running one"
+                  + " that %s belongs to. Either can be the wrong one, for example after a restore,"
+                  + " or if servers have started without their volumes. First compare them: 'kv"
+                  + " offline verify %s' counts this directory's keys, and 'kv status' those of"
+                  + " the running cluster. To give up this directory's data, %s. To keep it, do not"
+                  + " rejoin: stop all servers of the running cluster, give them their right data",
+              raft.id(), former.sender(), config.data(), former.remedy()));
     }
   }
 

@@ -139,8 +139,8 @@ record ClusterView(int asked, List<ServerStatus> statuses) {
                   Collectors.joining(
                       ", ",
                       "EPOCHS DIFFER: ",
-                      ". These are separate clusters with the same name; stop the servers of the"
-                          + " wrong one")));
+                      ". These are separate clusters with the same name. Either can be the wrong one,"
+                          + " even the one with a leader: compare their keys before any rejoin")));
     }
     int level = statuses.stream().mapToInt(ServerStatus::featureLevel).max().orElse(NEWEST);
     if (level < NEWEST) {

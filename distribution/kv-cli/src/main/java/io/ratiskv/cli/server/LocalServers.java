@@ -141,8 +141,8 @@ public final class LocalServers implements Servers {
     String message = cause.getMessage() == null ? cause.toString() : cause.getMessage();
     String help =
         count == 1 && Rejoin.canRecover(config, cause)
-            ? "\nIf the other servers are running, this command moves the current data"
-                + " aside and rejoins the cluster:\n  "
+            ? "\nIf the other servers are running, and 'kv status' shows that they have your data,"
+                + " this command moves the current data aside and rejoins the cluster:\n  "
                 + ShellWords.join(options.allWords(shell.kv(), "rejoin", config))
             : "";
     return new CommandException(

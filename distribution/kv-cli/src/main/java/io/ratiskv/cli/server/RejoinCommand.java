@@ -93,7 +93,7 @@ public final class RejoinCommand implements Callable<Integer> {
         shell.note(
             earlier
                 + " keeps the data of an earlier 'kv rejoin'. To replace that data, stop the"
-                + " server, empty its data directory and repeat the command");
+                + " server, move its files elsewhere and repeat the command");
         return server;
       } catch (CommandException e) {
         if (!Rejoin.isDataLost(e.getCause())) {

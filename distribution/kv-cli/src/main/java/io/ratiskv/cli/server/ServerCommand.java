@@ -4,6 +4,7 @@ import io.ratiskv.cli.config.Setting;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.statemachine.runtime.DaemonThreads;
@@ -11,6 +12,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -46,8 +48,8 @@ public final class ServerCommand implements Callable<Integer> {
       names = "--join",
       description =
           "Join a running cluster instead of bootstrapping a new one, and wait for 'kv member"
-              + " add'. Requires an empty data directory and an id that was never used in the"
-              + " cluster.")
+              + " add'. Requires an id that was never used in the cluster. Ignored if the data"
+              + " directory is not new: the server then returns to the cluster of that data.")
   private boolean joins;
 
   /** For the child processes of {@code kv dev}, which must not outlive it. */
@@ -69,6 +71,13 @@ public final class ServerCommand implements Callable<Integer> {
       throw new CommandException(
           ExitCode.USAGE,
           "--join: --servers names this server alone; add the servers of the cluster");
+    }
+    if (joins && Incarnation.of(config.data()).filter(Incarnation::isMember).isPresent()) {
+      LoggerFactory.getLogger(ServerCommand.class)
+          .info(
+              "Ignoring --join, because {} is not new: this server returns to the cluster of that"
+                  + " data. To join another cluster, stop the server and move the data elsewhere",
+              config.data());
     }
     return Foreground.run(shell, start(shell, options, config));
   }
