@@ -31,7 +31,7 @@ class EndpointOrderTest {
 
   @BeforeEach
   void listen() throws IOException {
-    listener = new ServerSocket(0, 10, InetAddress.getByName("127.0.0.1"));
+    listener = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
     silent = "127.0.0.1:" + listener.getLocalPort();
   }
 
