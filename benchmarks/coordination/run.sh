@@ -7,6 +7,9 @@ if [ ! -x "${1:-}/bin/kv" ]; then
   echo "usage: $0 UNPACKED_RATIS_KV_ARCHIVE [option=value ...]" >&2
   exit 2
 fi
+if command -v etcd > /dev/null; then
+  etcd --version | sed -n 1p
+fi
 "$1/bin/kv" --create-class-archive
 here=$(cd "$(dirname "$0")" && pwd)
 (cd "$here" && mvn -q -B dependency:build-classpath >&2 < /dev/null)

@@ -111,6 +111,8 @@ def measure(store, work, stack):
 
     is_ours = (store / "bin/kv").exists()
     server, main, jars = (our_server, "OursFleet", store / "lib/*") if is_ours else (etcd_server, "EtcdFleet", store / "*")
+    if not is_ours:
+        print(subprocess.check_output(["etcd", "--version"], text=True).splitlines()[0], file=sys.stderr)
     stack.callback(shutil.rmtree, work / "data", ignore_errors=True)
     servers = [start(f"n{i}", server(store, i, work / f"data/n{i}")) for i in range(3)]
     subprocess.run([JAVA + "javac", "-proc:none", "-d", work, "-cp", jars, HERE / "Fleet.java", HERE / f"{main}.java"],

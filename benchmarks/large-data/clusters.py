@@ -222,6 +222,7 @@ class Etcd(Cluster):
     driver_class = "EtcdDriver"
 
     def __init__(self, work, port, cap_bytes, jars):
+        print(subprocess.check_output(["etcd", "--version"], text=True).splitlines()[0], file=sys.stderr)
         super().__init__("etcd", work, port, cap_bytes)
         self.class_path = f"{jars}/*"
         self.settings = []

@@ -18,8 +18,10 @@ if [[ ${1:-} == threads ]]; then
   main=CallStyles
   shift
 elif ! command -v etcd > /dev/null; then
-  echo 'etcd is not on the PATH. On Debian, run: apt install etcd-server' >&2
+  echo 'etcd is not on the PATH. benchmarks/README.md says how to get it' >&2
   exit 2
+else
+  etcd --version | sed -n 1p
 fi
 
 if [[ -n ${DIST:-} ]]; then

@@ -9,6 +9,9 @@ import io.etcd.jetcd.op.CmpTarget;
 import io.etcd.jetcd.op.Op;
 import io.etcd.jetcd.options.GetOption;
 import io.etcd.jetcd.options.PutOption;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -30,9 +33,19 @@ public final class EtcdCluster extends Cluster {
     return option("target", "").endsWith("serializable");
   }
 
+  private String version() {
+    try (BufferedReader out =
+        new ProcessBuilder(option("etcd", "etcd"), "--version").start().inputReader()) {
+      return out.readLine();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   @Override
   public String settings() {
-    return "etcd defaults: WAL fdatasync before an answer, heartbeat 100 ms, election 1000 ms; quota 8 GiB; reads "
+    return version()
+        + "; etcd defaults: WAL fdatasync before an answer, heartbeat 100 ms, election 1000 ms; quota 8 GiB; reads "
         + (serializable() ? "serializable" : "linearizable (ReadIndex)")
         + "; append emulated by get + txn on mod_revision; jetcd, round robin over the 3 endpoints";
   }
