@@ -14,7 +14,7 @@
   <artifactId>test-support</artifactId>
 
   <name>Ratis KV: test support</name>
-  <description>Test levels, seeds and failure logs, for the tests of all modules</description>
+  <description>Test levels, seeds, failure logs and fixtures, for the tests of all modules</description>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
@@ -35,6 +35,27 @@
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <!-- For CallbackFailures. The modules that use it bring these too. -->
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter-params</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.assertj</groupId>
+      <artifactId>assertj-core</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
       <scope>provided</scope>
     </dependency>
   </dependencies>
