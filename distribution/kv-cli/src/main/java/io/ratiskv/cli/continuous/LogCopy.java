@@ -63,9 +63,9 @@ final class LogCopy {
    * @param lastIndex the last entry of its log; -1 if there is none
    * @param backupIndex its newest full backup; -1 if there is none
    * @param runStart the entry from which the log must be complete, for this full backup or the next
-   * @param endsInDamage whether a corrupt or torn end of the log is already known
+   * @param endsInDamageOrTear whether a corrupt or torn end of the log is already known
    */
-  record Position(long lastIndex, long backupIndex, long runStart, boolean endsInDamage) {}
+  record Position(long lastIndex, long backupIndex, long runStart, boolean endsInDamageOrTear) {}
 
   /** Creates a suspended copy, which a {@link DirectoryWatch} resumes. */
   LogCopy(BackupDirectory directory, BackupClock clock, Consumer<String> warnings)
