@@ -44,9 +44,10 @@ final class ThirdParty {
   private static final Gson GSON =
       new GsonBuilder().setPrettyPrinting().disableHtmlEscaping().create();
 
-  /** Matches group:artifact:jar[:classifier]:version:scope:path. */
+  /** Matches group:artifact:jar[:classifier]:version:scope:path. The path may have a drive. */
   private static final Pattern DEPENDENCY =
-      Pattern.compile("([\\w.-]+):([\\w.-]+):jar:(?:([\\w.-]+):)?([\\w.+-]+):\\w+:(.+\\.jar)");
+      Pattern.compile(
+          "([\\w.-]+):([\\w.-]+):jar:(?:([\\w.-]+):)?([\\w.+-]+):(?:compile|runtime):(.+\\.jar)");
 
   /** Matches group:artifact:type:version at the end of a line of META-INF/DEPENDENCIES. */
   private static final Pattern SHADED =

@@ -77,10 +77,12 @@ class ThirdPartyIT {
   void aMissingLicenseOrAnUpgradedNativeLibraryFailsTheBuild(@TempDir Path directory)
       throws Exception {
     new ZipOutputStream(Files.newOutputStream(directory.resolve("empty.jar"))).close();
+    // On Windows, a path has a drive.
+    Files.copy(directory.resolve("empty.jar"), directory.resolve("C:empty.jar"));
     Files.writeString(
         directory.resolve("dependencies"),
         """
-        com.example:unknown:jar:1:compile:empty.jar
+        com.example:unknown:jar:1:compile:C:empty.jar
         org.slf4j:without-text:jar:1:compile:empty.jar
         org.rocksdb:rocksdbjni:jar:linux64:99:runtime:empty.jar
         """);
