@@ -15,6 +15,7 @@ if not exist "%_kv_lib%\kv-cli-*.jar" goto unbuilt
 set _kv_java=
 for %%j in (java.exe) do set "_kv_java=%%~$PATH:j"
 if defined JAVA_HOME set "_kv_java=%JAVA_HOME:"=%\bin\java.exe"
+if not defined _kv_java goto nojava
 if not exist "%_kv_java%" goto nojava
 
 set _kv_flags=-XX:TieredStopAtLevel=1 -XX:+DisplayVMOutputToStderr -Xlog:disable -Xlog:all=warning:stderr
