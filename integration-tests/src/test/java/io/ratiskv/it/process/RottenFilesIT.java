@@ -219,6 +219,10 @@ class RottenFilesIT {
   void aServerRecoversFromHarmlessCorruption(Damage damage) throws IOException {
     ServerProcess victim = down();
     damage.edit().apply(victim.data(), new Random(SEED));
+    if (damage.end() == End.STARTS_SHORT) {
+      // Only entries after the commit record can pass as a torn write.
+      Files.deleteIfExists(last(victim.data(), "log-checked").resolveSibling("committed"));
+    }
     // The others remain available.
     kv.append("log", "without " + VICTIM + ", ");
     servers.start(victim);

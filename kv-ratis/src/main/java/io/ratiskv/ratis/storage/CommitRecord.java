@@ -42,7 +42,7 @@ public final class CommitRecord {
   static final String LOST_BY_DISK =
       "A disk that fails or ignores flushes can lose synced data in a power failure. If a majority"
           + " of the servers reports this, none can rejoin: fork a new cluster from all their"
-          + " directories";
+          + " directories, with --drop-damaged";
 
   private final Path file;
   private final AtomicBoolean hasWarned = new AtomicBoolean();

@@ -128,7 +128,7 @@ class CommitRecordTest {
     record.raiseTo(7);
 
     assertThatThrownBy(this::prepare)
-        .hasMessageContainingAll("ignores flushes", "fork a new cluster from all")
+        .hasMessageContainingAll("ignores flushes", "all their directories, with --drop-damaged")
         .hasMessageNotContaining("stopped");
   }
 

@@ -74,7 +74,7 @@ public final class BackupCommand implements Callable<Integer> {
       names = "--stale",
       description =
           "Back up the local state of the first server in --endpoints that can serve it. A server"
-              + " that is silent for 20 s is tried last. This needs no quorum, but acknowledged"
+              + " that does not respond within 20 s is tried last. This needs no quorum, but acknowledged"
               + " writes may be missing.")
   private boolean stale;
 

@@ -195,7 +195,7 @@ final class OfflineReport {
             ? ""
             : "; "
                 + log.tornBytes()
-                + " bytes of an incomplete entry, which the next start removes";
+                + " bytes of an incomplete entry, which a start removes unless it was recorded as committed";
     return entries + ", in " + Count.of(log.segments(), "file") + torn;
   }
 }

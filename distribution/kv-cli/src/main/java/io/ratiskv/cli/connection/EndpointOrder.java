@@ -7,8 +7,10 @@ import io.ratiskv.client.Tls;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -18,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * Tries a call that any server can serve on one endpoint after another.
  *
  * <p>A hung server would take the call's whole timeout, which is minutes, and it looks like a slow
- * one. So a server that stays silent for a while moves to the end of the order, where it gets that
+ * one. So a server that does not report its status moves to the end of the order, where it gets that
  * timeout if no other server can serve the call.
  *
  * @param timeout the timeout of the call
@@ -41,14 +43,10 @@ record EndpointOrder(
     Set<String> probed = new HashSet<>();
     while (true) {
       String endpoint = rest.remove();
-      if (!rest.isEmpty() && probed.add(endpoint) && isSilent(endpoint)) {
-        notes.accept(
-            "%s has not responded for %d s; trying %s"
-                .formatted(endpoint, patience.toSeconds(), rest.element()));
-        rest.add(endpoint);
-        continue;
-      }
       try {
+        if (!rest.isEmpty() && probed.add(endpoint)) {
+          probe(endpoint, rest);
+        }
         return request.apply(endpoint);
       } catch (KvException e) {
         if (rest.isEmpty()) {
@@ -59,17 +57,13 @@ record EndpointOrder(
     }
   }
 
-  private boolean isSilent(String endpoint) {
-    if (timeout.compareTo(patience) <= 0) {
-      return false;
-    }
-    long startNanos = System.nanoTime();
-    try (KvAdmin probe = KvAdmin.withTimeout(patience, tls)) {
-      var unused = probe.status(endpoint);
-      return false;
+  /** Asks for the status. If that fails, adds the endpoint to the end of the order, and throws. */
+  private void probe(String endpoint, Deque<String> rest) {
+    try (KvAdmin admin = KvAdmin.withTimeout(Collections.min(List.of(timeout, patience)), tls)) {
+      var unused = admin.status(endpoint);
     } catch (KvException e) {
-      // The call itself reports any quicker failure.
-      return System.nanoTime() - startNanos >= patience.toNanos();
+      rest.add(endpoint);
+      throw e;
     }
   }
 }

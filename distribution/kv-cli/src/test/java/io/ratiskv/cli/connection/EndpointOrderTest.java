@@ -42,9 +42,9 @@ class EndpointOrderTest {
 
   @Test
   void aServerThatIsDownIsPassedOverWithItsReason() {
-    call(new EndpointOrder(List.of(down, other), LONG.multipliedBy(2), null, LONG), Set.of(other));
+    call(new EndpointOrder(List.of(down, other), LONG, null, LONG), Set.of(other));
 
-    assertThat(called).containsExactly(down, other);
+    assertThat(called).containsExactly(other);
     assertThat(notes).singleElement().asString().endsWith("; trying " + other);
   }
 
@@ -53,7 +53,7 @@ class EndpointOrderTest {
     call(new EndpointOrder(List.of(silent, other), LONG, null, SHORT), Set.of(silent, other));
 
     assertThat(called).containsExactly(other);
-    assertThat(notes).singleElement().asString().startsWith(silent + " has not responded");
+    assertThat(notes).singleElement().asString().contains(silent);
   }
 
   @Test
@@ -64,10 +64,10 @@ class EndpointOrderTest {
   }
 
   @Test
-  void aSlowServerKeepsItsPlaceWithinThePatience() {
-    call(new EndpointOrder(List.of(silent, other), SHORT, null, LONG), Set.of(silent, other));
+  void aShortTimeoutAlsoLimitsThePatience() {
+    call(new EndpointOrder(List.of(silent, other), SHORT, null, Duration.ofDays(1)), Set.of(other));
 
-    assertThat(called).containsExactly(silent);
+    assertThat(called).containsExactly(other);
   }
 
   @Test

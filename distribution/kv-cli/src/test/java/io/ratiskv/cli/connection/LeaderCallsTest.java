@@ -14,6 +14,10 @@ import io.ratiskv.protocol.v1.GetStatusRequest;
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.protocol.v1.RemoveMemberRequest;
 import io.ratiskv.protocol.v1.ServerStatus;
+import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.testing.Slow;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -35,6 +39,7 @@ class LeaderCallsTest {
   private final BlockingQueue<Status> responses = new LinkedBlockingQueue<>();
 
   private Server server;
+  private volatile long statusDelayMillis;
 
   @BeforeEach
   void start() throws IOException {
@@ -108,6 +113,20 @@ class LeaderCallsTest {
     assertThat(responses).contains(Status.OK);
   }
 
+  /** The delay exceeds the time that the search for a leader gives a server. */
+  @Slow
+  @Test
+  void aFirstServerThatIsOnlySlowStillGetsTheCall() {
+    statusDelayMillis = 2500;
+    String slow = "127.0.0.1:" + server.getPort();
+    String other = "127.0.0.1:" + FreePorts.next();
+
+    try (LeaderCalls calls = new LeaderCalls(List.of(slow, other), Duration.ofMinutes(1), null)) {
+      String called = calls.callFirst((admin, endpoint) -> endpoint, note -> {});
+      assertThat(called).isEqualTo(slow);
+    }
+  }
+
   private void remove() {
     try (LeaderCalls calls = calls()) {
       calls.call((admin, endpoint) -> admin.removeMember(endpoint, "n1"));
@@ -130,7 +149,8 @@ class LeaderCallsTest {
               .setStep("receiving a snapshot")
               .setStepDoneBytes(receivedBytes.decrementAndGet())
               .build());
-      out.onCompleted();
+      CompletableFuture.delayedExecutor(statusDelayMillis, TimeUnit.MILLISECONDS)
+          .execute(out::onCompleted);
     }
 
     @Override

@@ -15,7 +15,7 @@ final class TreePrefetch {
   /** The keys that descend together. A CPU cannot wait for more misses at once. */
   private static final int GROUP_KEYS = 32;
 
-  /** For each key that is still descending: its bytes, its branch, and the bytes above that. */
+  /** For each key that is still descending: its bytes, its branch, and the depth of that branch. */
   private final byte[][] keys;
 
   private final Branch[] branches;
@@ -56,7 +56,7 @@ final class TreePrefetch {
     return sum;
   }
 
-  /** Moves the first keys down one level, drops those whose path ends, and returns the rest. */
+  /** Moves the first keys down one level, drops those whose path ends, and counts the rest. */
   private int descend(int count) {
     int kept = 0;
     for (int i = 0; i < count; i++) {
