@@ -350,6 +350,11 @@ public final class SnapshotFiles implements SnapshotStorage {
         Files.deleteIfExists(path);
       }
     }
+    if (files.size() > KEPT) {
+      // Btrfs can keep a part of the purge that follows, without this deletion. A start would then
+      // reject the gap in the log after the deleted snapshot.
+      DurableFiles.forceDirectory(snapshotDirectory());
+    }
     coveredIndex = oldestKept(files);
     return areEnough ? oldestKept(files) : -1;
   }

@@ -16,6 +16,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -67,6 +69,26 @@ class SnapshotFilesTest {
 
     assertThat(files.prune()).isEqualTo(20);
     assertThat(names()).containsExactly("snapshot.3_20", "snapshot.3_30");
+  }
+
+  @Test
+  void anOldSnapshotIsDurablyDeletedBeforeTheLogAfterItMayBePurged() throws IOException {
+    snapshotAt(10);
+    snapshotAt(20);
+    snapshotAt(30);
+    Path events = root.resolve("syncs.jfr");
+
+    try (Recording syncs = new Recording()) {
+      syncs.enable("jdk.FileForce").withoutThreshold();
+      syncs.start();
+      assertThat(files.prune()).isEqualTo(20);
+      syncs.stop();
+      syncs.dump(events);
+    }
+
+    assertThat(RecordingFile.readAllEvents(events))
+        .extracting(event -> event.getString("path"))
+        .contains(root.resolve("sm").toString());
   }
 
   @Test
