@@ -13,6 +13,7 @@ import io.ratiskv.protocol.ClusterIdentity;
 import io.ratiskv.service.bootstrap.RepeatedSteps;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 public final class LeaderCalls implements AutoCloseable {
   private static final Duration RETRY_DELAY = Duration.ofMillis(200);
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
+
+  /** How long a server may take to report its status to {@link #callFirst}, and keep its place. */
+  private static final Duration PATIENCE = Duration.ofSeconds(20);
 
   private final Collection<String> endpoints;
   private final Duration timeout;
@@ -98,8 +102,10 @@ public final class LeaderCalls implements AutoCloseable {
    * @throws KvException the failure of the last endpoint
    */
   public <R> R callFirst(BiFunction<KvAdmin, String, R> request, Consumer<String> notes) {
-    return new EndpointOrder(endpoints, timeout, tls)
-        .call(endpoint -> request.apply(checked(admin), endpoint), notes);
+    try (KvAdmin probe = KvAdmin.withTimeout(Collections.min(List.of(timeout, PATIENCE)), tls)) {
+      return new EndpointOrder(endpoints, probe::status)
+          .call(endpoint -> request.apply(checked(admin), endpoint), notes);
+    }
   }
 
   private <R> R call(
