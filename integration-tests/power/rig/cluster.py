@@ -5,13 +5,14 @@ import shutil
 from pathlib import Path
 
 from .disk import Disk
+from .errors import Fault
 from .host import wait_for
 from .ledger import MIXED, Ledger, Writers
 from .server import Server, Setup
 from .tripwire import Action, Trip
 
-# A server under load must raise its record within this time.
-RECORD_SECONDS = 3
+# A server under load must raise its record within this time, even on a busy machine.
+RECORD_SECONDS = 10
 
 
 class Cluster:
@@ -48,9 +49,10 @@ class Cluster:
         self.ledger.await_appends(self.dice.randint(20, 100))
 
     def await_records(self) -> None:
-        """Gives each server the time to raise its record. The report shows if none does."""
+        """Waits until each server has raised its record."""
         before = {server: server.recorded_index() for server in self.servers}
-        wait_for(lambda: all(server.recorded_index() > index for server, index in before.items()), RECORD_SECONDS)
+        if not wait_for(lambda: all(each.recorded_index() > index for each, index in before.items()), RECORD_SECONDS):
+            raise Fault(f"a server under load has not raised its commit record for {RECORD_SECONDS} s")
 
     def any_call(self, pattern: str, calls: int) -> Trip:
         """Chooses a side of one of so many calls, from the first one that matches the pattern on."""

@@ -38,6 +38,8 @@ def _cut_start(cluster: Cluster, server: Server, trip: Trip) -> None:
     """Cuts at the trip, or when the server is ready if it needs fewer calls."""
     server.start(cluster.servers, trip)
     server.await_start()
+    if not server.wire.has_matched():
+        raise Fault(f"the server became ready without a call like {trip.pattern}")
     cluster.cut([server])
 
 

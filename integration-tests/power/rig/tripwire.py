@@ -56,6 +56,10 @@ class Tripwire:
             # The process must not see the new state before the rest.
             os.pwrite(file.fileno(), STATE.pack(ARMED), 0)
 
+    def has_matched(self) -> bool:
+        """Returns whether a call has matched the pattern, even if too few have followed it."""
+        return STATE.unpack_from(self._file.read_bytes())[0] in (COUNTING, TRIPPED)
+
     def tripped(self) -> str:
         """Returns where the process has stopped, such as "before rename ./data/file"; empty if it has not."""
         state, _, action, _, call = LAYOUT.unpack(self._file.read_bytes())
