@@ -7,6 +7,7 @@ import io.ratiskv.cli.console.DurationConverter;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.SignalHook;
 import io.ratiskv.cli.console.StandardOutput;
+import io.ratiskv.cli.console.Windows;
 import io.ratiskv.client.CallListener;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.internal.KeyText;
@@ -172,8 +173,9 @@ public final class LockCommand extends DataCommand {
     // Otherwise an enclosing "kv lock" would treat the watchdog as one of its own processes.
     guard.environment().remove(VARIABLE);
     try {
-      if (!HAS_PROC) {
-        // The watchdog would find no process, and Windows has no shell to run it.
+      if (Windows.IS_CURRENT) {
+        // The watchdog needs a shell and /proc. On Linux it works even if this JVM's entry is
+        // hidden.
         return start(held, mark).await();
       }
       Process guarding = guard.start();
