@@ -161,6 +161,8 @@ class DocumentationTest {
         "Run `mvn test -Dtest=Plain*`.",
         "```sh\n# A comment\n```",
         "```sh\ncat << END\nEND\nsource <(kv completion bash)\n```",
+        "```sh\neval \"$(kv completion zsh)\"\n```",
+        "```console\n$ sed -i'' 's/a/b/' file\n```",
         "```console\n$ sed -E -i 's/a/b/' file\n```",
         "```console\n$ update \"$(kv member list | paste -sd,)\"\n```",
         "```console\n$ options='--ttl 1m'\n```",

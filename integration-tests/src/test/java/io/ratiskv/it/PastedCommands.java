@@ -18,8 +18,9 @@ final class PastedCommands {
       List.of(
           new Rule("zsh has no interactive comments", "(^|\\s)#"),
           new Rule("put the remark on a line of prose", "\\S {2,}[(\\w]"),
-          new Rule("give sed -i a suffix", "\\bsed( -\\w+)* -[a-zA-Z]*i( |$)"),
-          new Rule("use eval: Bash 3.2 ignores this", "(\\bsource|(^|\\s)\\.) <\\("),
+          new Rule("give sed -i a suffix", "\\bsed( -\\w+)* -[a-zA-Z]*i('')?( |$)"),
+          new Rule("use eval: Bash 3.2 ignores this", "(\\bsource|(^|\\s)\\.) <\\((?!.* zsh\\))"),
+          new Rule("use source: zsh needs the script's aliases", "\\beval .*completion zsh"),
           new Rule("zsh has no jobs in a subshell", "\\$\\(jobs\\b"),
           new Rule("use an array: zsh splits no variable", "^\\w+=(['\"])- \\1"),
           new Rule("quote it: zsh fails if a pattern matches no file", "(:\\d+|://)\\S*[?*\\[]"),

@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
       "In ~/.bashrc:",
       "  eval \"$(kv completion bash)\"",
       "In ~/.zshrc, after compinit:",
-      "  eval \"$(kv completion zsh)\"",
+      "  source <(kv completion zsh)",
       "For fish:",
       "  kv completion fish > ~/.config/fish/completions/kv.fish"
     })
