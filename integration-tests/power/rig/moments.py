@@ -180,9 +180,12 @@ def lagging(cluster: Cluster) -> None:
 def install(cluster: Cluster) -> None:
     *others, outdated = cluster.servers
     outdated.kill()
-    # That is several snapshots' worth of log, so the others purge what the third server lacks.
     cluster.ledger.start(others, LARGE)
-    cluster.ledger.await_appends(20)
+    # These appends fill a segment, so the third server lacks the newest one.
+    cluster.ledger.await_appends(5)
+    lacking = max(start for server in others for start in server.segment_starts())
+    if not wait_for(lambda: all(min(server.segment_starts(), default=0) > lacking for server in others)):
+        raise Fault(f"the log from entry {lacking} on was not purged in {PATIENCE} s")
     cluster.ledger.stop()
     trip = cluster.any_call("@(fsync|rename) */tmp/snapshot-*", INSTALL_CALLS[cluster.engine])
     _cut_start(cluster, outdated, trip)
