@@ -100,11 +100,11 @@ class Rejoins:
         def has_logged(text: str) -> Condition:
             return lambda: text in etcd.log(lost).read_text()
 
-        # These are the messages of etcd 3.4. A new member may serve no client for its first 7 s, although it
+        # These are the messages of etcd 3.5. A new member may serve no client for its first 7 s, although it
         # votes: its log then has a "publish error", and the phase "loaded" is the fair one to compare.
         return [has_logged("receiving database snapshot"),
                 has_logged("received and saved database snapshot"),
-                has_logged("finished applying incoming snapshot"),
+                has_logged("applied snapshot"),
                 lambda: etcd.is_ready(lost)]
 
     def call_etcd(self, server: int, method: str, **fields: object) -> dict:

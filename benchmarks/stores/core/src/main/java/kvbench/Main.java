@@ -101,7 +101,9 @@ public final class Main {
     boot(true);
     int keys = number("keys", 10_000);
     int valueSize = number("value", 128);
-    loadKeys(keys, valueSize, 64, 60);
+    if (loadKeys(keys, valueSize, 256, number("load-limit", 300)) < keys) {
+      throw new IOException("not all keys were loaded; raise --load-limit");
+    }
     String[] cells = options.getOrDefault("cells", "put:64,get:64").split(",");
     // A new load makes the JIT compilers start again, so each takes part in this warm-up.
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(number("warm-all-" + target, 0));
