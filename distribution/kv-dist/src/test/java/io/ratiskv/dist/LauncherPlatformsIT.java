@@ -46,6 +46,17 @@ class LauncherPlatformsIT {
   }
 
   @Test
+  void aSystemThatHasOnlyInheritedTheOsTypeOfGitBashRunsTheCommandAsUsual() throws Exception {
+    String printed =
+        Bash.run(
+            directory,
+            "tar -xzf \"$1\"; OSTYPE=msys ratis-kv-*/bin/kv --version 2>&1",
+            Packages.ARCHIVE);
+
+    assertThat(printed).startsWith("kv ");
+  }
+
+  @Test
   void gitForWindowsChecksOutOnlyBatchFilesWithCrlf() throws Exception {
     assumeThat(Programs.isOnPath("git")).as("git").isTrue();
     String printed =
