@@ -74,8 +74,8 @@ public final class BackupCommand implements Callable<Integer> {
       names = "--stale",
       description =
           "Back up the local state of the first server in --endpoints that can serve it. A server"
-              + " that does not respond within 20 s is tried last. This needs no quorum, but acknowledged"
-              + " writes may be missing.")
+              + " that does not respond within 20 s is passed over. This needs no quorum, but"
+              + " acknowledged writes may be missing.")
   private boolean stale;
 
   @Option(names = "--continuous", description = "Keep a continuous backup in the directory FILE.")

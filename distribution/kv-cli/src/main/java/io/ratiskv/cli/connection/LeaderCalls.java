@@ -103,7 +103,7 @@ public final class LeaderCalls implements AutoCloseable {
    */
   public <R> R callFirst(BiFunction<KvAdmin, String, R> request, Consumer<String> notes) {
     try (KvAdmin probe = KvAdmin.withTimeout(Collections.min(List.of(timeout, PATIENCE)), tls)) {
-      return new EndpointOrder(endpoints, probe::status)
+      return new EndpointOrder(endpoints, probe::status, timeout.compareTo(PATIENCE) > 0)
           .call(endpoint -> request.apply(checked(admin), endpoint), notes);
     }
   }

@@ -3,23 +3,31 @@ package io.ratiskv.cli.connection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ratiskv.client.DeadlineExceededException;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
+import io.ratiskv.client.UnavailableException;
 import io.ratiskv.protocol.FreePorts;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Phaser;
 import org.junit.jupiter.api.Test;
 
 /** The endpoints are a, b and c. */
 class EndpointOrderTest {
+  private final KvException down = failure(Duration.ofMinutes(1));
+  private final KvException slow = failure(Duration.ofNanos(1));
   private final List<String> called = new ArrayList<>();
   private final List<String> notes = new ArrayList<>();
 
+  private boolean callWaitsLonger = true;
+
   @Test
   void aHungServerDoesNotTakeTheTimeoutOfTheCall() {
-    call(Set.of("b", "c"), Set.of("b", "c"));
+    call(Map.of("a", slow), Set.of("b", "c"));
 
     assertThat(called).containsExactly("b");
     assertThat(notes).singleElement().asString().endsWith("; trying b");
@@ -27,42 +35,74 @@ class EndpointOrderTest {
 
   @Test
   void aServerThatRespondsButCannotServeTheCallIsPassedOver() {
-    call(Set.of("a", "b", "c"), Set.of("b", "c"));
+    call(Map.of(), Set.of("b", "c"));
 
     assertThat(called).containsExactly("a", "b");
   }
 
   @Test
   void aVerySlowServerIsStillUsedIfNoOtherServesTheCall() {
-    call(Set.of("b"), Set.of("a"));
+    call(Map.of("a", slow, "c", down), Set.of("a"));
 
     assertThat(called).containsExactly("b", "a");
   }
 
   @Test
   void theCallFailsOnceEachServerHasFailedIt() {
-    assertThatThrownBy(() -> call(Set.of(), Set.of())).isInstanceOf(KvException.class);
+    assertThatThrownBy(() -> call(Map.of(), Set.of())).isInstanceOf(UnavailableException.class);
 
     assertThat(called).containsExactly("a", "b", "c");
   }
 
-  private void call(Set<String> responding, Set<String> serving) {
-    var unused =
-        new EndpointOrder(List.of("a", "b", "c"), endpoint -> failUnless(responding, endpoint))
-            .call(
-                endpoint -> {
-                  called.add(endpoint);
-                  failUnless(serving, endpoint);
-                  return endpoint;
-                },
-                notes::add);
+  @Test
+  void ifAllServersHangOnlyOneTakesTheTimeoutOfTheCall() {
+    assertThatThrownBy(() -> call(Map.of("a", down, "b", slow, "c", slow), Set.of()))
+        .isInstanceOf(UnavailableException.class);
+
+    assertThat(called).containsExactly("b");
   }
 
-  private static void failUnless(Set<String> working, String endpoint) {
-    if (!working.contains(endpoint)) {
-      try (KvAdmin admin = KvAdmin.withTimeout(Duration.ofMinutes(1))) {
-        var unused = admin.status("127.0.0.1:" + FreePorts.next());
-      }
+  @Test
+  void aServerGetsNoSecondWaitIfItsProbeHadTheWholeTimeout() {
+    callWaitsLonger = false;
+
+    assertThatThrownBy(() -> call(Map.of("a", slow, "b", slow, "c", slow), Set.of()))
+        .isInstanceOf(DeadlineExceededException.class);
+
+    assertThat(called).isEmpty();
+  }
+
+  /** No probe ends until all have begun. */
+  private void call(Map<String, KvException> failedProbes, Set<String> serving) {
+    Phaser probes = new Phaser(3);
+    var order =
+        new EndpointOrder(
+            List.of("a", "b", "c"),
+            endpoint -> {
+              probes.arriveAndAwaitAdvance();
+              if (failedProbes.containsKey(endpoint)) {
+                throw failedProbes.get(endpoint);
+              }
+            },
+            callWaitsLonger);
+    var unused =
+        order.call(
+            endpoint -> {
+              called.add(endpoint);
+              if (!serving.contains(endpoint)) {
+                throw down;
+              }
+              return endpoint;
+            },
+            notes::add);
+  }
+
+  /** Returns the failure of a call to a closed port. */
+  private static KvException failure(Duration timeout) {
+    try (KvAdmin admin = KvAdmin.withTimeout(timeout)) {
+      throw new AssertionError(admin.status("127.0.0.1:" + FreePorts.next()));
+    } catch (KvException e) {
+      return e;
     }
   }
 }
