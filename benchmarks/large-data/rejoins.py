@@ -101,7 +101,7 @@ class Rejoins:
             return lambda: text in etcd.log(lost).read_text()
 
         # These are the messages of etcd 3.5. A new member may serve no client for its first 7 s, although it
-        # votes: its log then has a "publish error", and the phase "loaded" is the fair one to compare.
+        # votes: its log then says "failed to publish", and the phase "loaded" is the fair one to compare.
         return [has_logged("receiving database snapshot"),
                 has_logged("received and saved database snapshot"),
                 has_logged("applied snapshot"),
