@@ -90,6 +90,15 @@ class StorageWatchTest {
   }
 
   @Test
+  void aStopRecordsTheCommitIndex() {
+    watch.start(() -> loss, () -> 7);
+
+    watch.stopped();
+
+    assertThat(record).content().contains("index=7\n");
+  }
+
+  @Test
   void aStopAfterAFailedStartOrACrashRecordsNothing() {
     watch.stopped();
     watch.start(() -> loss, () -> 7);
