@@ -35,7 +35,8 @@ class DamagedVoterIT {
       }
       long index = servers.status(0).raft().commitIndex();
       Path record = servers.group(1).resolve("committed");
-      Eventually.until("the follower has recorded the commit", () -> recorded(record) >= index);
+      Eventually.until(
+          "the follower has recorded the commit", () -> Directories.recorded(record) >= index);
       servers.kill(1);
       servers.kill(0);
 
@@ -54,11 +55,5 @@ class DamagedVoterIT {
         assertThat(kv.get("order").valueAsString()).isEqualTo(ORDER);
       }
     }
-  }
-
-  private static long recorded(Path record) throws IOException {
-    return Files.exists(record)
-        ? Long.parseLong(Files.readAllLines(record).get(1).substring("index=".length()))
-        : -1;
   }
 }

@@ -34,4 +34,11 @@ final class Directories {
         .findAny()
         .orElseThrow();
   }
+
+  /** Returns the index in a commit record; -1 if there is none. */
+  static long recorded(Path record) throws IOException {
+    return Files.exists(record)
+        ? Long.parseLong(Files.readAllLines(record).get(1).substring("index=".length()))
+        : -1;
+  }
 }
