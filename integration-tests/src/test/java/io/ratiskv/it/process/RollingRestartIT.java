@@ -66,8 +66,11 @@ class RollingRestartIT {
         KvAdmin admin = KvAdmin.withTimeout(Eventually.TIMEOUT);
         KvClient reader = servers.client().build()) {
       load.awaitMore(100);
+      // A follower that started before its peers still backs off from their refused connections,
+      // so it would get no votes. After a restart, none of its connections has been refused.
+      restart(servers.follower());
+      ServerProcess next = servers.follower();
       ServerProcess before = servers.leader();
-      ServerProcess next = servers.allBut(before).get(0);
       long term = before.status().map(status -> status.raft().term()).orElseThrow();
       admin.transferLeadership(before.endpoint(), next.id());
       assertThat(next.leads()).isTrue();
