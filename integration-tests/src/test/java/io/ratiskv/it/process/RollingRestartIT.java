@@ -77,7 +77,8 @@ class RollingRestartIT {
       assertThat(next.status().orElseThrow().raft().term()).isGreaterThan(term);
       load.awaitMore(100);
       next.stop();
-      // A new leader exists already, which would not be so after waiting for an election timeout.
+      // The others would also elect a leader soon after the process exits, without a transfer.
+      assertThat(next.lastOutput()).contains("transferred leadership to");
       assertThat(servers.allBut(next)).anyMatch(ServerProcess::leads);
       load.awaitMore(100);
       load.stop();
