@@ -151,9 +151,11 @@ class ClassArchiveIT {
     awaitIdle();
   }
 
-  /** Waits until no process runs the launcher or the script that stands in for Java. */
+  /** Waits until neither the launcher nor the fake Java runs, and the cache is unlocked. */
   private void awaitIdle() throws IOException, InterruptedException {
     run("pwd > pattern; while grep -qsFf pattern /proc/[0-9]*/cmdline; do sleep 0.05; done");
+    // The fake Java's "sleep" inherits the lock, and outlives it when it is killed.
+    run("if command -v flock; then flock kv/cache true; fi");
   }
 
   /** Returns a field of /proc/PID/stat, counted from the one after the program's name. */
