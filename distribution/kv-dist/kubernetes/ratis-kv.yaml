@@ -73,7 +73,7 @@ spec:
             matchLabels: {app: kv}
       containers:
         - name: kv
-          image: ratis-kv:0.14.0-SNAPSHOT
+          image: ratis-kv:0.14.0
           args: [server]
           securityContext:
             allowPrivilegeEscalation: false
