@@ -31,7 +31,7 @@ spec:
                   matchLabels: {app: kv}
       containers:
         - name: backup
-          image: ratis-kv:0.14.0
+          image: ratis-kv:0.15.0-SNAPSHOT
           # A subdirectory, because the volume's root belongs to another user.
           args: [backup, --continuous, /backups/kv, --keep, 7d]
           securityContext:

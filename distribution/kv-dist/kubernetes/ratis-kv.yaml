@@ -73,7 +73,7 @@ spec:
             matchLabels: {app: kv}
       containers:
         - name: kv
-          image: ratis-kv:0.14.0
+          image: ratis-kv:0.15.0-SNAPSHOT
           args: [server]
           securityContext:
             allowPrivilegeEscalation: false
