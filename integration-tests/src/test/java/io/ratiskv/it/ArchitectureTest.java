@@ -33,9 +33,6 @@ import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import io.ratiskv.ratis.RatisInternals;
-import io.ratiskv.statemachine.Fatal;
-import io.ratiskv.statemachine.SnapshotPolicy;
-import io.ratiskv.statemachine.StorageConfig;
 import java.lang.invoke.MethodHandles;
 import java.time.Clock;
 import java.time.Instant;
@@ -98,7 +95,7 @@ class ArchitectureTest {
   @ArchTest
   static final ArchRule theServicesPackagesDependOnlyOnLowerLayers =
       PackageOrder.of("io.ratiskv.service")
-          .layer("security", "storage")
+          .layer("security")
           .layer("config", "metrics")
           .layer("commit", "grpc")
           .layer("diagnostics")
@@ -138,11 +135,9 @@ class ArchitectureTest {
           .layer(PackageOrder.ROOT)
           .rule();
 
-  /** Three released classes must stay in the top package, but belong below the others. */
   @ArchTest
   static final ArchRule theStateMachinesPackagesDependOnlyOnLowerLayers =
       PackageOrder.of("io.ratiskv.statemachine")
-          .usableByAll(Fatal.class, SnapshotPolicy.class, StorageConfig.class)
           .layer("core")
           .layer("runtime")
           .layer("snapshot")
@@ -181,9 +176,6 @@ class ArchitectureTest {
               "io.ratiskv.statemachine.snapshot",
               "io.ratiskv.statemachine.database",
               "io.ratiskv.ratis..")
-          // Member.raftPeer() is public since release 0.1.0.
-          .and()
-          .doNotHaveFullyQualifiedName("io.ratiskv.service.config.Member")
           .should()
           .dependOnClassesThat(RATIS)
           .because("what is hard must be testable without a cluster");

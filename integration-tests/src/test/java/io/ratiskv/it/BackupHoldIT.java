@@ -9,7 +9,7 @@ import io.ratiskv.internal.OperatorCalls;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.ReadLogReply;
 import io.ratiskv.protocol.v1.ReadLogRequest;
-import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import io.ratiskv.testing.Slow;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;

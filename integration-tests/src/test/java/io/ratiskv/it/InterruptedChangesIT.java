@@ -6,7 +6,7 @@ import io.ratiskv.client.ClusterMembers;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.service.config.Member;
-import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.runtime.Fatal;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.util.List;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvClient;
 import io.ratiskv.ratis.RatisInternals;
-import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import io.ratiskv.testing.Slow;
 import java.time.Duration;
 import java.util.List;

@@ -11,7 +11,7 @@ import io.ratiskv.service.bootstrap.MemberDataLostException;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.TestHooks;
-import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.runtime.Fatal;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;

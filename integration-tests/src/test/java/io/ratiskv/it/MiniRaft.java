@@ -6,6 +6,7 @@ import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.server.transport.DivisionWorkarounds;
 import io.ratiskv.ratis.server.transport.RaftPorts;
 import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.RatisMapping;
 import java.io.IOException;
 import java.util.stream.Stream;
 import org.apache.ratis.conf.Parameters;
@@ -33,7 +34,7 @@ final class MiniRaft extends MiniRaftCluster.RpcBase {
                     id ->
                         Member.of(
                             id, "127.0.0.1:" + FreePorts.next(), "127.0.0.1:" + FreePorts.next()))
-                .map(Member::raftPeer)
+                .map(member -> RatisMapping.peer(member).raftPeer())
                 .toList());
   }
 

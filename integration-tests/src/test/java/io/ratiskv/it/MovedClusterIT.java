@@ -10,7 +10,7 @@ import io.ratiskv.it.process.KvProcesses;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.runtime.Fatal;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.channels.ServerSocketChannel;

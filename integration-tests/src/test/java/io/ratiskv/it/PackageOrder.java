@@ -27,8 +27,6 @@ final class PackageOrder extends ArchCondition<JavaClass> {
   /** For each subpackage, all those that it may use, including itself. */
   private final Map<String, Set<String>> allowed = new HashMap<>();
 
-  private Class<?>[] shared = {};
-
   private PackageOrder(String parent) {
     super("follow the order in docs/internals/architecture.md");
     this.parent = parent;
@@ -57,12 +55,6 @@ final class PackageOrder extends ArchCondition<JavaClass> {
     return this;
   }
 
-  /** Lets every subpackage use these classes and their nested classes. */
-  PackageOrder usableByAll(Class<?>... types) {
-    shared = types.clone();
-    return this;
-  }
-
   ArchRule rule() {
     return classes().that().resideInAPackage(parent + "..").should(this);
   }
@@ -77,9 +69,7 @@ final class PackageOrder extends ArchCondition<JavaClass> {
     }
     for (Dependency dependency : type.getDirectDependenciesFromSelf()) {
       String target = subpackage(dependency.getTargetClass());
-      if (target != null
-          && !usable.contains(target)
-          && !JavaClass.Predicates.belongToAnyOf(shared).test(dependency.getTargetClass())) {
+      if (target != null && !usable.contains(target)) {
         events.add(SimpleConditionEvent.violated(dependency, dependency.getDescription()));
       }
     }

@@ -11,7 +11,7 @@ import io.ratiskv.client.Transaction;
 import io.ratiskv.client.TransactionParts;
 import io.ratiskv.protocol.v1.BatchReply;
 import io.ratiskv.protocol.v1.Operation;
-import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.util.LinkedHashMap;

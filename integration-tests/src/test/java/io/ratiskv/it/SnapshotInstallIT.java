@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.client.KvClient;
 import io.ratiskv.protocol.v1.BatchReply;
-import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.time.Duration;

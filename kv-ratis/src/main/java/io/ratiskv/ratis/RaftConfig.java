@@ -1,7 +1,7 @@
 package io.ratiskv.ratis;
 
-import io.ratiskv.statemachine.SnapshotPolicy;
-import io.ratiskv.statemachine.StorageConfig;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.StorageConfig;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

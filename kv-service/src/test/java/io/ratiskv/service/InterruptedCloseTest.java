@@ -6,7 +6,7 @@ import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.ratis.RatisInternals;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.runtime.Fatal;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.lang.ref.Reference;

@@ -2,6 +2,7 @@ package io.ratiskv.statemachine;
 
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
+import io.ratiskv.statemachine.runtime.Fatal;
 import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.EngineStatus;
 import io.ratiskv.statemachine.snapshot.LogRetention;

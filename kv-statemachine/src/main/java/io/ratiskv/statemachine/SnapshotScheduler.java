@@ -2,6 +2,7 @@ package io.ratiskv.statemachine;
 
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.snapshot.LogRetention;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import io.ratiskv.statemachine.snapshot.SnapshotStorage;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;

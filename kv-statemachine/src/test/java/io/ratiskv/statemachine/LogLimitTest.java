@@ -8,6 +8,7 @@ import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.snapshot.DirectoryStorage;
 import io.ratiskv.statemachine.snapshot.LogRetention;
 import io.ratiskv.statemachine.snapshot.SnapshotFiles;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -5,6 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.statemachine.snapshot.DirectoryStorage;
 import io.ratiskv.statemachine.snapshot.SnapshotFiles;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.StorageConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -10,6 +10,7 @@ import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Reply;
 import io.ratiskv.statemachine.core.database.StorageException;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -2,7 +2,9 @@ package io.ratiskv.statemachine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.statemachine.runtime.Fatal;
 import io.ratiskv.statemachine.snapshot.SnapshotFile;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.snapshot.LogRetention;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import io.ratiskv.statemachine.snapshot.SnapshotStorage;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.locks.ReentrantLock;

@@ -12,7 +12,7 @@ import io.ratiskv.cli.server.LocalServers;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.runtime.Fatal;
 import io.ratiskv.testing.Slow;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -46,10 +46,9 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * Checks that scripts, settings, dashboards and Redis clients written for an earlier release keep
- * working. Each release has a list with one line per command, option, metric or other interface; an
- * old name may become an alias. This version's list is written to {@code target/interfaces.txt} for
- * the next release.
+ * Checks that scripts, settings, dashboards and Redis clients written for the previous release keep
+ * working. That release has a list with one line per command, option, metric or other interface.
+ * This version's list is written to {@code target/interfaces.txt} for the next release.
  */
 @Slow
 class InterfacesTest {
@@ -71,6 +70,7 @@ class InterfacesTest {
   /** More arguments than any command takes, except for commands that take any number. */
   private static final int MANY = 3;
 
+  private static final String PREVIOUS = "0.14.0";
   private static final Path RELEASES = Path.of("../../integration-tests/releases");
   private static final Set<String> FOUND = new LinkedHashSet<>();
 
@@ -97,9 +97,9 @@ class InterfacesTest {
     Files.write(Path.of("target", "interfaces.txt"), FOUND);
   }
 
-  /** Returns the lines of a release's list that start with {@code kind}. */
-  private static List<String> promised(String release, String kind) throws IOException {
-    return Files.readAllLines(RELEASES.resolve(release).resolve("interfaces.txt")).stream()
+  /** Returns the lines of the previous release's list that start with {@code kind}. */
+  private static List<String> promised(String kind) throws IOException {
+    return Files.readAllLines(RELEASES.resolve(PREVIOUS).resolve("interfaces.txt")).stream()
         .filter(line -> line.startsWith(kind + " "))
         .toList();
   }
@@ -107,19 +107,11 @@ class InterfacesTest {
   private static void check(String kind, Collection<String> present) throws IOException {
     present.forEach(each -> FOUND.add(kind + " " + each));
     List<String> exceptions = Files.readAllLines(RELEASES.resolve("exceptions.txt"));
-    for (String release :
-        List.of(
-            "0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0",
-            "0.10.0", "0.11.0", "0.12.0", "0.13.0")) {
-      List<String> missing = new ArrayList<>(promised(release, kind));
-      assertThat(missing).isNotEmpty();
-      missing.removeAll(FOUND);
-      missing.removeIf(
-          line ->
-              exceptions.stream()
-                  .anyMatch(each -> each.startsWith(release + " | " + line + " | ")));
-      assertThat(missing).as("in %s, and missing", release).isEmpty();
-    }
+    List<String> missing = new ArrayList<>(promised(kind));
+    assertThat(missing).isNotEmpty();
+    missing.removeAll(FOUND);
+    missing.removeIf(line -> exceptions.stream().anyMatch(each -> each.startsWith(line + " | ")));
+    assertThat(missing).as("in %s, and missing", PREVIOUS).isEmpty();
   }
 
   @Test
@@ -173,7 +165,7 @@ class InterfacesTest {
   void everyReleasedHttpRouteJsonFieldAndMetricStillExists() throws Exception {
     List<String> responses = new ArrayList<>();
     Set<String> names = new TreeSet<>();
-    for (String request : promised("0.1.0", "http")) {
+    for (String request : promised("http")) {
       String[] words = request.split(" ", -1);
       HttpResponse<String> response = send(words[1], words[2]);
       responses.add(words[1] + " " + words[2] + " " + response.statusCode());

@@ -6,7 +6,7 @@ import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.data.DataCommand.Clients;
 import io.ratiskv.protocol.FreePorts;
-import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.runtime.Fatal;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -3,7 +3,7 @@ package io.ratiskv.embedded;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.service.bootstrap.Rejoin;
-import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.runtime.Fatal;
 import org.jspecify.annotations.Nullable;
 
 /**

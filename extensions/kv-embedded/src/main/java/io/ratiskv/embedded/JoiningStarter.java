@@ -4,7 +4,7 @@ import io.ratiskv.client.KvException;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.bootstrap.Rejoin;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.runtime.Fatal;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Files;

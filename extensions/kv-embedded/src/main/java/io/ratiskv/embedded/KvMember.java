@@ -18,7 +18,7 @@ import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.service.security.TlsFiles;
-import io.ratiskv.statemachine.StorageConfig;
+import io.ratiskv.statemachine.snapshot.StorageConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

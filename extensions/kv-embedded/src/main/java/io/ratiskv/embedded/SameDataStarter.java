@@ -3,7 +3,7 @@ package io.ratiskv.embedded;
 import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.runtime.Fatal;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.Consumer;

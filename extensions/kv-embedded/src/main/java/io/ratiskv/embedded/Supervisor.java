@@ -4,7 +4,7 @@ import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.ratis.server.RatisTimers;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.monitor.StatusReport;
-import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.runtime.Fatal;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

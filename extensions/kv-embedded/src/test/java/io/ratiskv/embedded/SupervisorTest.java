@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.runtime.Fatal;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;

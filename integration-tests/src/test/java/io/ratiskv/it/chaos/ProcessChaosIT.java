@@ -3,7 +3,6 @@ package io.ratiskv.it.chaos;
 import io.ratiskv.it.chaos.Coverage.Event;
 import io.ratiskv.it.process.Release;
 import io.ratiskv.it.process.Tool;
-import io.ratiskv.testing.BeforeRelease;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testing.TestSeed;
 import java.time.Duration;
@@ -45,15 +44,6 @@ class ProcessChaosIT {
     Tool.STRACE.require();
     run(
         ProcessTargets.upgrade(Release.previous()),
-        EnumSet.of(Event.READ_AT_NEW_LEADER, Event.RESTART));
-  }
-
-  @BeforeRelease
-  @Test
-  void aClusterStaysLinearizableWithAnOlderMemberWhoseGetsWaitForAllWrites() throws Exception {
-    Tool.STRACE.require();
-    run(
-        ProcessTargets.upgrade(Release.V0_9_0),
         EnumSet.of(Event.READ_AT_NEW_LEADER, Event.RESTART));
   }
 

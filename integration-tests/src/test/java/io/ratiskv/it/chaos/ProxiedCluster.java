@@ -5,7 +5,7 @@ import io.ratiskv.client.ServerStatus;
 import io.ratiskv.it.chaos.Coverage.Event;
 import io.ratiskv.it.network.ProxiedServers;
 import io.ratiskv.it.process.KvProcesses;
-import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

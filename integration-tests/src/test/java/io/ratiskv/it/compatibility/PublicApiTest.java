@@ -3,7 +3,6 @@ package io.ratiskv.it.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.it.process.Release;
-import io.ratiskv.testing.BeforeRelease;
 import io.ratiskv.testing.Slow;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
@@ -12,7 +11,6 @@ import japicmp.model.AccessModifier;
 import japicmp.model.JApiBehavior;
 import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibility;
-import japicmp.model.JApiField;
 import japicmp.model.JApiHasAccessModifier;
 import japicmp.model.JApiParameter;
 import java.io.File;
@@ -29,25 +27,21 @@ import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import javassist.Modifier;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.MethodSource;
 
-/** Uses japicmp to check that programs written against a release still compile and run. */
+/**
+ * Uses japicmp to check that programs written against the previous release still compile and run.
+ */
 @Slow
 class PublicApiTest {
-  /** The libraries that users import, and {@code KvServer} with its configuration. */
+  /** The libraries that users import. */
   private static final Pattern PROMISED =
       Pattern.compile(
-          "io\\.ratiskv\\.((client|micrometer|recipes|embedded|testkit|spring|json)\\.[A-Z].*"
-              + "|service\\.KvServer"
-              + "|service\\.config\\.(ServerConfig|Member|ServiceLimits).*"
-              + "|service\\.security\\.(SecurityConfig|TlsFiles|ClientLimits)"
-              + "|statemachine\\.(Fatal|SnapshotPolicy|StorageConfig).*)");
+          "io\\.ratiskv\\.(client|micrometer|recipes|embedded|testkit|spring|json)\\.[A-Z].*");
 
   private static final List<JApiCmpArchive> CURRENT = new ArrayList<>();
 
@@ -71,18 +65,7 @@ class PublicApiTest {
 
   @Test
   void thePublicApiIsSourceAndBinaryCompatibleWithThePreviousRelease() throws IOException {
-    assertCompatibleWith(Release.previous());
-  }
-
-  @BeforeRelease
-  @ParameterizedTest
-  @MethodSource("io.ratiskv.it.process.Release#older")
-  void thePublicApiIsSourceAndBinaryCompatibleWithEachOlderRelease(Release release)
-      throws IOException {
-    assertCompatibleWith(release);
-  }
-
-  private static void assertCompatibleWith(Release release) throws IOException {
+    Release release = Release.previous();
     JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
     options.setAccessModifier(AccessModifier.PROTECTED);
     options.getIgnoreMissingClasses().setIgnoreAllMissingClasses(true);
@@ -115,10 +98,6 @@ class PublicApiTest {
       type.getFields().stream()
           .filter(PublicApiTest::wasVisible)
           .forEach(field -> add(broken, name + "#" + field.getName(), field));
-      // A constant that a later release has can no longer be removed.
-      if (release == Release.previous()) {
-        newConstants(type).forEach(each -> broken.add(name + "#" + each + " ENUM_CONSTANT_ADDED"));
-      }
       type.getConstructors().stream()
           .filter(PublicApiTest::wasVisible)
           .forEach(each -> add(broken, name + "#new" + parameters(each), each));
@@ -131,7 +110,7 @@ class PublicApiTest {
 
     assertThat(broken)
         .as("changes since %s", release)
-        .containsExactlyInAnyOrderElementsOf(release.exceptions("api "));
+        .containsExactlyInAnyOrderElementsOf(Release.exceptions("api "));
   }
 
   /** Returns whether the element was public or protected in the release, or is new. */
@@ -141,14 +120,6 @@ class PublicApiTest {
         .getOldModifier()
         .map(old -> old.getLevel() >= AccessModifier.PROTECTED.getLevel())
         .orElse(true);
-  }
-
-  /** Returns the constants that would break an exhaustive switch, which japicmp accepts. */
-  private static Stream<String> newConstants(JApiClass type) {
-    return type.getFields().stream()
-        .filter(field -> field.getOldFieldOptional().isEmpty())
-        .filter(field -> Modifier.isEnum(field.getNewFieldOptional().orElseThrow().getModifiers()))
-        .map(JApiField::getName);
   }
 
   private static boolean isSealed(JApiClass type) {

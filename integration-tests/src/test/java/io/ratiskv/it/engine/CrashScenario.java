@@ -1,7 +1,7 @@
 package io.ratiskv.it.engine;
 
-import static io.ratiskv.statemachine.StorageConfig.Engine.MEMORY;
-import static io.ratiskv.statemachine.StorageConfig.Engine.ROCKSDB;
+import static io.ratiskv.statemachine.snapshot.StorageConfig.Engine.MEMORY;
+import static io.ratiskv.statemachine.snapshot.StorageConfig.Engine.ROCKSDB;
 
 import io.ratiskv.client.KvClient;
 import io.ratiskv.service.config.Member;

@@ -9,7 +9,7 @@ import io.ratiskv.it.engine.ReplayedDisk.Crash;
 import io.ratiskv.it.engine.ReplayedDisk.Image;
 import io.ratiskv.it.process.Tool;
 import io.ratiskv.service.config.Member;
-import io.ratiskv.statemachine.StorageConfig.Engine;
+import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testing.TestSeed;
 import java.io.IOException;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvClient;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.statemachine.SnapshotPolicy;
-import io.ratiskv.statemachine.StorageConfig.Engine;
 import io.ratiskv.statemachine.runtime.DurableFiles;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import io.ratiskv.testing.BeforeRelease;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testing.TestSeed;

@@ -1,7 +1,7 @@
 package io.ratiskv.it.engine;
 
-import static io.ratiskv.statemachine.StorageConfig.Engine.MEMORY;
-import static io.ratiskv.statemachine.StorageConfig.Engine.ROCKSDB;
+import static io.ratiskv.statemachine.snapshot.StorageConfig.Engine.MEMORY;
+import static io.ratiskv.statemachine.snapshot.StorageConfig.Engine.ROCKSDB;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,7 +1,7 @@
 package io.ratiskv.it.engine;
 
-import static io.ratiskv.statemachine.StorageConfig.Engine.MEMORY;
-import static io.ratiskv.statemachine.StorageConfig.Engine.ROCKSDB;
+import static io.ratiskv.statemachine.snapshot.StorageConfig.Engine.MEMORY;
+import static io.ratiskv.statemachine.snapshot.StorageConfig.Engine.ROCKSDB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,9 +15,9 @@ import io.ratiskv.it.process.SmallDisks;
 import io.ratiskv.it.process.Tool;
 import io.ratiskv.service.bootstrap.Rejoin;
 import io.ratiskv.service.config.Member;
-import io.ratiskv.statemachine.StorageConfig.Engine;
 import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.statemachine.snapshot.DamagedSnapshotsException;
+import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;

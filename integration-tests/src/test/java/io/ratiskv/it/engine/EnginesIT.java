@@ -1,7 +1,7 @@
 package io.ratiskv.it.engine;
 
-import static io.ratiskv.statemachine.StorageConfig.Engine.MEMORY;
-import static io.ratiskv.statemachine.StorageConfig.Engine.ROCKSDB;
+import static io.ratiskv.statemachine.snapshot.StorageConfig.Engine.MEMORY;
+import static io.ratiskv.statemachine.snapshot.StorageConfig.Engine.ROCKSDB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -11,8 +11,8 @@ import io.ratiskv.client.KvException;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.it.AppendLoad;
 import io.ratiskv.it.Eventually;
-import io.ratiskv.statemachine.StorageConfig.Engine;
 import io.ratiskv.statemachine.snapshot.DamagedSnapshotsException;
+import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.OutputStream;

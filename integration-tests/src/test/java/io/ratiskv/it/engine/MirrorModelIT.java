@@ -1,7 +1,7 @@
 package io.ratiskv.it.engine;
 
-import static io.ratiskv.statemachine.StorageConfig.Engine.MEMORY;
-import static io.ratiskv.statemachine.StorageConfig.Engine.ROCKSDB;
+import static io.ratiskv.statemachine.snapshot.StorageConfig.Engine.MEMORY;
+import static io.ratiskv.statemachine.snapshot.StorageConfig.Engine.ROCKSDB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
@@ -17,7 +17,7 @@ import io.ratiskv.client.Watch;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.network.TcpProxy;
 import io.ratiskv.service.config.Member;
-import io.ratiskv.statemachine.StorageConfig.Engine;
+import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testing.TestSeed;
 import java.io.IOException;

@@ -21,7 +21,7 @@ import io.ratiskv.client.StaleReads;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.process.Tool;
 import io.ratiskv.protocol.FreePorts;
-import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -12,7 +12,7 @@ import io.ratiskv.it.Settled;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.Tls;
 import io.ratiskv.it.Eventually;
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.testing.BeforeRelease;
 import java.io.IOException;
@@ -196,7 +195,7 @@ class ClusterLifeIT {
               port + "-ca",
               file("ca.crt")));
     }
-    server.start(KvProgram.command(KvProgram.classPath(), FeatureLevel.NEWEST, words), Set.of());
+    server.start(KvProgram.command(KvProgram.classPath(), words), Set.of());
   }
 
   private void awaitReady() {

@@ -6,8 +6,6 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.it.AppendLoad;
 import io.ratiskv.it.Engines;
 import io.ratiskv.it.Eventually;
-import io.ratiskv.protocol.FeatureLevel;
-import io.ratiskv.testing.BeforeRelease;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,8 +50,7 @@ class ContinuousBackupIT {
   /** Starts a backup, and waits until it has printed a text. */
   private Process startBackup(String text) throws IOException {
     Path output = folder.resolve("backup-" + backups.size());
-    List<String> command =
-        KvProgram.command(KvProgram.classPath(), FeatureLevel.NEWEST, List.of(backupCommand()));
+    List<String> command = KvProgram.command(KvProgram.classPath(), List.of(backupCommand()));
     Process process =
         new ProcessBuilder(command)
             .redirectErrorStream(true)
@@ -73,29 +70,9 @@ class ContinuousBackupIT {
   @Test
   void aBackupFollowsAnUpgradeSurvivesKillsRestoresTheLostClusterAndRejectsItsSuccessor()
       throws Exception {
-    start(Release.previous());
-    upgradeKillAndRestore();
-  }
-
-  @BeforeRelease
-  @Test
-  void aBackupRejectsServersThatAreTooOldAndBeginsDuringTheirUpgrade() throws Exception {
-    start(Release.V0_7_0);
-    KvProgram.Result tooOld = KvProgram.run(backupCommand());
-    assertThat(tooOld.exitCode()).isEqualTo(3);
-    assertThat(tooOld.output()).contains("release 0.8.0 or later");
-    upgradeKillAndRestore();
-  }
-
-  private void start(Release release) throws IOException {
-    servers.runFrom(release.classPath());
-    servers.runAt(release.featureLevel);
+    servers.runFrom(Release.previous().classPath());
     servers.startAll();
-  }
-
-  private void upgradeKillAndRestore() throws Exception {
     servers.runFrom(KvProgram.classPath());
-    servers.runAt(FeatureLevel.NEWEST);
     servers.runOn(Engines.MIXED);
     try (AppendLoad load = AppendLoad.start(3, servers::asyncClient);
         KvClient kv = servers.client().build()) {

@@ -7,9 +7,8 @@ import io.ratiskv.client.ServerStatus;
 import io.ratiskv.it.Engines;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.Settled;
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.FreePorts;
-import io.ratiskv.statemachine.StorageConfig.Engine;
+import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +40,6 @@ public final class KvProcesses implements AutoCloseable {
   private final Map<String, ServerProcess> servers = new TreeMap<>();
   private String classPath = KvProgram.classPath();
   private Engines engines = Engines.MEMORY;
-  private int featureLevel = FeatureLevel.NEWEST;
   private final Thread shutdownHook = new Thread(this::killAll, "processes-end");
 
   KvProcesses(Path folder, BiFunction<String, Path, Placement> places) {
@@ -83,15 +81,7 @@ public final class KvProcesses implements AutoCloseable {
       Path folder, BiFunction<String, Path, Placement> places, Engines engines) throws IOException {
     KvProcesses processes = new KvProcesses(folder, places);
     processes.runOn(engines);
-    // The servers of a new cluster must support the same level, so only a restart lifts this cap.
-    for (ServerProcess server : processes.all()) {
-      Release release = server.placement().release();
-      if (release != null) {
-        processes.runAt(release.featureLevel);
-      }
-    }
     processes.startAll();
-    processes.runAt(FeatureLevel.NEWEST);
     return processes;
   }
 
@@ -119,11 +109,6 @@ public final class KvProcesses implements AutoCloseable {
     engines = chosen;
   }
 
-  /** Sets the highest feature level that servers started from now on support. */
-  void runAt(int newestFeatureLevel) {
-    featureLevel = newestFeatureLevel;
-  }
-
   /**
    * Starts a server that is down.
    *
@@ -138,9 +123,7 @@ public final class KvProcesses implements AutoCloseable {
       throws IOException {
     Release release = server.placement().release();
     List<String> command =
-        release == null
-            ? KvProgram.command(classPath, featureLevel, arguments)
-            : KvProgram.command(release.classPath(), release.featureLevel, arguments);
+        KvProgram.command(release == null ? classPath : release.classPath(), arguments);
     server.start(command, Set.of(expectedCodes));
   }
 

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ratiskv.cli.InProcessKv;
 import io.ratiskv.cli.console.Shell;
-import io.ratiskv.protocol.FeatureLevel;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
@@ -51,14 +50,9 @@ final class KvProgram {
         .collect(Collectors.joining(File.pathSeparator));
   }
 
-  /**
-   * Returns the command that runs {@code kv} from this class path with these arguments.
-   *
-   * @param featureLevel the highest feature level that a server supports
-   */
-  static List<String> command(String classPath, int featureLevel, List<String> arguments) {
+  /** Returns the command that runs {@code kv} from this class path with these arguments. */
+  static List<String> command(String classPath, List<String> arguments) {
     List<String> flags = new ArrayList<>(ARCHIVE);
-    flags.add("-Dkv.feature.level=" + featureLevel);
     String logging = System.getProperty("logback.configurationFile");
     if (logging != null) {
       flags.add("-Dlogback.configurationFile=" + logging);
@@ -104,7 +98,7 @@ final class KvProgram {
 
   /** Starts {@code kv}, with both output streams in {@code output}. */
   static Process start(Path output, String... arguments) throws IOException {
-    return new ProcessBuilder(command(classPath(), FeatureLevel.NEWEST, List.of(arguments)))
+    return new ProcessBuilder(command(classPath(), List.of(arguments)))
         .redirectErrorStream(true)
         .redirectOutput(output.toFile())
         .start();

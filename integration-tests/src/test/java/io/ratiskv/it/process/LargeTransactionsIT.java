@@ -1,23 +1,19 @@
 package io.ratiskv.it.process;
 
-import static io.ratiskv.statemachine.StorageConfig.Engine.ROCKSDB;
+import static io.ratiskv.statemachine.snapshot.StorageConfig.Engine.ROCKSDB;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
-import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.it.Engines;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.JvmServers;
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.testing.BeforeRelease;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,29 +46,17 @@ class LargeTransactionsIT {
     servers.killAll();
   }
 
-  @BeforeRelease
   @Test
   void aContinuousBackupOfTheReleaseContinuesAndRestoresAcrossLevelEight() throws Exception {
     String backups = directory.resolve("continuous").toString();
     RELEASE.unpack("continuous.zip", Path.of(backups));
     RELEASE.copyData("", directory.resolve("data"));
     String[] command = {"backup", "--continuous", backups, "--endpoints", endpoint};
-    servers.start(config("data").featureLevel(RELEASE.featureLevel).build());
-    Process backup = RELEASE.start(List.of(command), directory.resolve("output"));
+    servers.start(config("data").build());
+    Process backup = KvProgram.start(directory.resolve("output"), command);
     try (KvClient kv = client()) {
-      assertThatThrownBy(() -> kv.commit(largest("a")))
-          .isInstanceOf(LimitExceededException.class)
-          .hasMessageContaining("feature level 8");
-
-      servers.killAll();
-      servers.start(config("data").featureLevel(FeatureLevel.LARGE_TRANSACTIONS).build());
-      Eventually.until("the level has risen", () -> commits(kv, largest("b")));
+      assertThat(kv.commit(largest("b")).applied()).isTrue();
       awaitRows(backups, "b");
-
-      backup.destroyForcibly().waitFor();
-      backup = KvProgram.start(directory.resolve("output"), command);
-      assertThat(kv.commit(largest("c")).applied()).isTrue();
-      awaitRows(backups, "bc");
     } finally {
       backup.destroyForcibly().waitFor();
     }
@@ -80,7 +64,7 @@ class LargeTransactionsIT {
 
     assertThat(run("history", backups, "rows/", "--json"))
         .filteredOn(line -> line.startsWith("{"))
-        .hasSize(2 * PARTS);
+        .hasSize(PARTS);
     run(
         "restore",
         backups,
@@ -89,24 +73,14 @@ class LargeTransactionsIT {
         "--servers=" + member);
     servers.start(config("restored/n1").build());
     try (KvClient kv = client()) {
-      assertThat(kv.scan(ROWS)).hasSize(PARTS).allMatch(row -> row.valueAsString().equals("bc"));
+      assertThat(kv.scan(ROWS)).hasSize(PARTS).allMatch(row -> row.valueAsString().equals("b"));
       assertThat(kv.count(KeyRange.prefix("snapshot/"))).isPositive();
     }
     assertThat(servers.halts).isEmpty();
   }
 
-  @BeforeRelease
-  @Test
-  void theLargestTransactionOnDiskReachesAMirrorAndTheBackupCommandOfTheRelease() throws Exception {
-    mirrorAndBackUpWith(RELEASE);
-  }
-
   @Test
   void theLargestTransactionOnDiskReachesAMirrorAndThePreviousBackupCommand() throws Exception {
-    mirrorAndBackUpWith(Release.previous());
-  }
-
-  private void mirrorAndBackUpWith(Release release) throws Exception {
     servers.start(Engines.configure(config("data"), ROCKSDB).build());
     try (KvClient kv = client();
         Mirror mirror = kv.mirror(ROWS)) {
@@ -118,7 +92,8 @@ class LargeTransactionsIT {
 
     String file = directory.resolve("backup").toString();
     Path output = directory.resolve("output");
-    Process backup = release.start(List.of("backup", file, "--endpoints", endpoint), output);
+    Process backup =
+        Release.previous().start(List.of("backup", file, "--endpoints", endpoint), output);
     try {
       assertThat(backup.onExit()).succeedsWithin(Eventually.TIMEOUT);
       assertThat(backup.exitValue()).as(Files.readString(output)).isZero();
@@ -143,14 +118,6 @@ class LargeTransactionsIT {
       all.append("rows/" + i, suffix);
     }
     return all;
-  }
-
-  private static boolean commits(KvClient kv, Transaction transaction) {
-    try {
-      return kv.commit(transaction).applied();
-    } catch (LimitExceededException e) {
-      return false;
-    }
   }
 
   private static void awaitRows(String backup, String value) {

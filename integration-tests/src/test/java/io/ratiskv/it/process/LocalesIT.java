@@ -3,7 +3,6 @@ package io.ratiskv.it.process;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.testing.Slow;
 import java.io.File;
 import java.io.IOException;
@@ -45,8 +44,7 @@ class LocalesIT {
   /** Returns a command that starts once its standard input is closed. */
   private ProcessBuilder helpInSpanish() throws IOException {
     List<String> command = new ArrayList<>(List.of("sh", "-c", "read -r _; exec \"$@\"", "sh"));
-    command.addAll(
-        KvProgram.command(KvProgram.classPath(), FeatureLevel.NEWEST, List.of("--help")));
+    command.addAll(KvProgram.command(KvProgram.classPath(), List.of("--help")));
     ProcessBuilder kv = new ProcessBuilder(command).redirectError(errors().toFile());
     // The C library chooses the messages by the locale's name, so a link is enough.
     Files.createSymbolicLink(directory.resolve("es_ES.UTF-8"), Tool.BUILT_IN_LOCALE);

@@ -16,23 +16,22 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
-/**
- * The releases that this version is compatible with, as {@code releases/keep} has recorded them.
- */
+/** The releases whose data this version opens, as {@code releases/keep} has recorded them. */
 public enum Release {
-  V0_1_0("0.1.0", 2),
-  V0_2_0("0.2.0", 3),
-  V0_3_0("0.3.0", 4),
-  V0_4_0("0.4.0", 5),
-  V0_5_0("0.5.0", 5),
-  V0_6_0("0.6.0", 6),
-  V0_7_0("0.7.0", 7),
-  V0_8_0("0.8.0", 7),
-  V0_9_0("0.9.0", 7),
-  V0_10_0("0.10.0", 8),
-  V0_11_0("0.11.0", 8),
-  V0_12_0("0.12.0", 8),
-  V0_13_0("0.13.0", 8);
+  V0_1_0("0.1.0"),
+  V0_2_0("0.2.0"),
+  V0_3_0("0.3.0"),
+  V0_4_0("0.4.0"),
+  V0_5_0("0.5.0"),
+  V0_6_0("0.6.0"),
+  V0_7_0("0.7.0"),
+  V0_8_0("0.8.0"),
+  V0_9_0("0.9.0"),
+  V0_10_0("0.10.0"),
+  V0_11_0("0.11.0"),
+  V0_12_0("0.12.0"),
+  V0_13_0("0.13.0"),
+  V0_14_0("0.14.0");
 
   /** The cluster name in the releases' data directories. The server id is n1. */
   static final String CLUSTER = "kept";
@@ -41,22 +40,13 @@ public enum Release {
 
   private final String version;
 
-  /** The highest feature level that the release supports. */
-  public final int featureLevel;
-
-  Release(String version, int featureLevel) {
+  Release(String version) {
     this.version = version;
-    this.featureLevel = featureLevel;
   }
 
-  /** Returns the latest release, which is the only one whose programs run in the merge gate. */
+  /** Returns the latest release, which is the only one whose programs the tests run. */
   public static Release previous() {
     return Collections.max(List.of(values()));
-  }
-
-  /** Returns the releases before {@link #previous}. */
-  public static Stream<Release> older() {
-    return Stream.of(values()).filter(release -> release != previous());
   }
 
   public Path file(String name) {
@@ -74,11 +64,8 @@ public enum Release {
    * checkout without the release's commit skips the test.
    */
   private Path built() throws IOException {
-    if (this != previous() && System.getProperty("test.excluded", "").contains("before-release")) {
-      throw new IllegalStateException(
-          "a test that runs the programs of "
-              + version
-              + " must be marked @BeforeRelease, or use Release.previous()");
+    if (this != previous()) {
+      throw new IllegalStateException("only the data of release " + version + " is supported");
     }
     String script = RELEASES.resolve("build").toString();
     try {
@@ -102,11 +89,11 @@ public enum Release {
             "localRepository", System.getProperty("user.home") + "/.m2/repository");
   }
 
-  /** Returns the deliberate differences from this release that start with the prefix. */
-  public List<String> exceptions(String prefix) throws IOException {
+  /** Returns the deliberate differences from the previous release that start with the prefix. */
+  public static List<String> exceptions(String prefix) throws IOException {
     return Files.readAllLines(RELEASES.resolve("exceptions.txt")).stream()
-        .filter(line -> line.startsWith(version + " | " + prefix))
-        .map(line -> line.split(" \\| ", -1)[1])
+        .filter(line -> line.startsWith(prefix))
+        .map(line -> line.split(" \\| ", -1)[0])
         .toList();
   }
 
@@ -148,7 +135,7 @@ public enum Release {
 
   /** Starts the release's {@code kv} command, with both output streams in {@code output}. */
   public Process start(List<String> arguments, Path output) throws IOException {
-    return new ProcessBuilder(KvProgram.command(classPath(), featureLevel, arguments))
+    return new ProcessBuilder(KvProgram.command(classPath(), arguments))
         .redirectErrorStream(true)
         .redirectOutput(output.toFile())
         .start();

@@ -2,25 +2,19 @@ package io.ratiskv.it.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ratiskv.client.If;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
-import io.ratiskv.client.RefusedException;
-import io.ratiskv.client.Transaction;
 import io.ratiskv.it.AppendLoad;
 import io.ratiskv.it.Engines;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.JvmServers;
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.statemachine.StorageConfig.Engine;
-import io.ratiskv.testing.BeforeRelease;
+import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,8 +37,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests this version against the data and programs of earlier releases. It opens the data of every
- * release, and runs the programs of the previous one. The release level adds those of 0.1.0 and of
- * every release from 0.5.0 on.
+ * release, and runs the programs of the previous one.
  */
 @Slow
 @ExtendWith(ServerDiagnostics.class)
@@ -283,7 +276,7 @@ class ReleaseIT {
   }
 
   /** Empties the store, and runs {@link #COMMANDS} in the {@code kv shell} of this class path. */
-  private void assertEveryKindOfCallWorks(String classPath, int featureLevel)
+  private void assertEveryKindOfCallWorks(String classPath)
       throws IOException, InterruptedException {
     try (KvClient kv = servers.client().build()) {
       kv.deleteRange(KeyRange.all());
@@ -292,7 +285,7 @@ class ReleaseIT {
     Path input = Files.write(folder.resolve("commands"), COMMANDS);
     Path output = folder.resolve("output");
     Process program =
-        new ProcessBuilder(KvProgram.command(classPath, featureLevel, shell))
+        new ProcessBuilder(KvProgram.command(classPath, shell))
             .redirectInput(input.toFile())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
@@ -304,42 +297,18 @@ class ReleaseIT {
 
   @Test
   void noCallOfEitherVersionFailsBeforeDuringOrAfterARollingUpgrade() throws Exception {
-    upgradeFrom(Release.previous());
-  }
-
-  static Stream<Release> olderUpgrades() {
-    return Release.older()
-        .filter(release -> release == Release.V0_1_0 || release.compareTo(Release.V0_5_0) >= 0);
-  }
-
-  @BeforeRelease
-  @ParameterizedTest
-  @MethodSource("olderUpgrades")
-  void noCallFailsInARollingUpgradeFromAnOlderRelease(Release release) throws Exception {
-    upgradeFrom(release);
-  }
-
-  private void upgradeFrom(Release release) throws Exception {
+    Release release = Release.previous();
     servers.runFrom(release.classPath());
-    servers.runAt(release.featureLevel);
     servers.startAll();
-    assertEveryKindOfCallWorks(KvProgram.classPath(), FeatureLevel.NEWEST);
+    assertEveryKindOfCallWorks(KvProgram.classPath());
     ServerProcess first = servers.leader();
     try (AppendLoad load = AppendLoad.start(3, servers::asyncClient);
         OldAppends old = new OldAppends(release, servers, folder.resolve("old"));
         KvClient kv = servers.client().build()) {
       load.awaitMore(100);
       old.append(100);
-      Transaction sale = new Transaction().when("stock", If.atLeast(1)).increment("stock", -1);
-      kv.put("stock", "1");
-      if (release.featureLevel < FeatureLevel.NUMBER_CONDITIONS) {
-        assertThatThrownBy(() -> kv.commit(sale))
-            .isInstanceOf(RefusedException.class)
-            .hasMessageContaining("requires feature level 3, but the cluster is at level 2");
-      }
 
       servers.runFrom(KvProgram.classPath());
-      servers.runAt(FeatureLevel.NEWEST);
       servers.runOn(Engines.MIXED);
       // Upgrade the leader first, so that both a new and an old server get to be the leader.
       List<ServerProcess> order = new ArrayList<>(servers.allBut(first));
@@ -352,17 +321,6 @@ class ReleaseIT {
         old.append(100);
       }
 
-      Eventually.until("number conditions work", () -> sells(kv, sale));
-      Eventually.until(
-          "all servers have the newest feature level",
-          () ->
-              servers
-                  .leader()
-                  .status()
-                  .filter(now -> now.featureLevel() == FeatureLevel.NEWEST)
-                  .isPresent());
-      assertThat(kv.commit(sale).applied()).isFalse();
-      assertThat(kv.get("stock").valueAsString()).isEqualTo("0");
       load.stop();
       assertThat(load.failures()).isEmpty();
       load.verify(kv);
@@ -370,23 +328,13 @@ class ReleaseIT {
       servers.awaitEqualDigests();
       assertThat(servers.unexpectedEnds()).isEmpty();
     }
-    assertEveryKindOfCallWorks(release.classPath(), release.featureLevel);
+    assertEveryKindOfCallWorks(release.classPath());
   }
 
   @ParameterizedTest
   @EnumSource
   void theBackupCommandOfThePreviousReleaseStillWorks(Engine engine) throws Exception {
-    backUpWith(Release.previous(), engine);
-  }
-
-  @BeforeRelease
-  @ParameterizedTest
-  @EnumSource
-  void theBackupCommandOfAnOlderReleaseStillWorks(Engine engine) throws Exception {
-    backUpWith(Release.V0_6_0, engine);
-  }
-
-  private void backUpWith(Release release, Engine engine) throws Exception {
+    Release release = Release.previous();
     Member self = member("n1");
     String endpoint = self.client().toString();
     ServerConfig.Builder config =
@@ -403,14 +351,6 @@ class ReleaseIT {
       assertThat(backup.exitValue()).as(Files.readString(output)).isZero();
     } finally {
       server.close();
-    }
-  }
-
-  private static boolean sells(KvClient kv, Transaction sale) {
-    try {
-      return kv.commit(sale).applied();
-    } catch (RefusedException e) {
-      return false;
     }
   }
 
@@ -432,7 +372,7 @@ class ReleaseIT {
               "--endpoints",
               servers.all().stream().map(ServerProcess::endpoint).collect(Collectors.joining(",")));
       process =
-          new ProcessBuilder(KvProgram.command(release.classPath(), release.featureLevel, command))
+          new ProcessBuilder(KvProgram.command(release.classPath(), command))
               .redirectErrorStream(true)
               .redirectOutput(output.toFile())
               .start();

@@ -20,7 +20,6 @@ import io.ratiskv.client.Scan;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.internal.AdminConnection;
 import io.ratiskv.internal.OperatorCalls;
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.ReadLogRequest;
 import java.io.IOException;
@@ -40,7 +39,7 @@ enum CallKind {
       assertThat(c.kv().put(c.key(), c.value()).applied()).isTrue();
     }
   },
-  PUT_KEEPING_EXPIRY(Needs.LEADER, "PUT_KEEPING_EXPIRY", FeatureLevel.KEEP_EXPIRY) {
+  PUT_KEEPING_EXPIRY(Needs.LEADER, "PUT_KEEPING_EXPIRY") {
     @Override
     void make(Caller c) {
       assertThat(c.kv().put(c.key(), c.value(), Expiry.keep()).applied()).isTrue();
@@ -59,7 +58,7 @@ enum CallKind {
       assertThat(c.kv().commit(copy).applied()).isTrue();
     }
   },
-  TRANSACT(Needs.LEADER, "", FeatureLevel.RANGE_CONDITION) {
+  TRANSACT(Needs.LEADER, "") {
     @Override
     void make(Caller c) {
       c.kv()
@@ -72,7 +71,7 @@ enum CallKind {
               });
     }
   },
-  SELECT(Needs.LEADER, "SELECT", FeatureLevel.SELECTORS) {
+  SELECT(Needs.LEADER, "SELECT") {
     @Override
     void make(Caller c) {
       Transaction suffixed = new Transaction().put(c.key(), c.value());
@@ -137,7 +136,7 @@ enum CallKind {
       assertThat(value).isEqualTo(PASSWORD);
     }
   },
-  VIEW_SCAN(Needs.LEADER, "", FeatureLevel.RANGE_CONDITION) {
+  VIEW_SCAN(Needs.LEADER, "") {
     @Override
     void make(Caller c) {
       List<Entry> entries = c.kv().read(view -> view.scan(KeyRange.prefix(SECRET)));
@@ -272,16 +271,9 @@ enum CallKind {
   /** The covered gRPC methods, message kinds and operation kinds, separated by spaces. */
   final String covers;
 
-  final int featureLevel;
-
   CallKind(Needs needs, String covers) {
-    this(needs, covers, FeatureLevel.BASIC);
-  }
-
-  CallKind(Needs needs, String covers, int featureLevel) {
     this.needs = needs;
     this.covers = covers;
-    this.featureLevel = featureLevel;
   }
 
   /** Makes the call. Throws its {@link KvException}, or an assertion error for a wrong result. */

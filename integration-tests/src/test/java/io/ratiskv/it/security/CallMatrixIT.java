@@ -12,7 +12,6 @@ import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Mirror;
-import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.Tls;
 import io.ratiskv.client.WrongClusterException;
 import io.ratiskv.it.Engines;
@@ -20,9 +19,7 @@ import io.ratiskv.it.Eventually;
 import io.ratiskv.it.process.Release;
 import io.ratiskv.it.security.CallKind.Caller;
 import io.ratiskv.it.security.CallKind.Needs;
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.runtime.DaemonThreads;
-import io.ratiskv.testing.BeforeRelease;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -52,9 +49,6 @@ class CallMatrixIT {
   /** The timeout for calls that are expected to time out. */
   private static final Duration BRIEF = Duration.ofMillis(1500);
 
-  /** Matches the states whose names end with a version. */
-  private static final String WITH_OLDER_RELEASE = ".*[0-9]";
-
   /** The state of one server, and which calls it serves or relays in that state. */
   enum State {
     SERVING(null, Needs.values()),
@@ -62,11 +56,7 @@ class CallMatrixIT {
     RESTARTING(null, Needs.NOTHING, Needs.ANY_STATE),
     PARTITIONED(null, Needs.NOTHING, Needs.ANY_STATE, Needs.LOCAL_STATE),
     RESET(null, Needs.values()),
-    FOLLOWING_PREVIOUS(Release.previous(), Needs.values()),
-    FOLLOWING_0_3_0(Release.V0_3_0, Needs.values()),
-    /** A 0.2.0 leader would ignore a relayed call's original caller, so nothing is relayed. */
-    FOLLOWING_0_2_0(Release.V0_2_0, Needs.NOTHING, Needs.ANY_STATE, Needs.LOCAL_STATE),
-    JOINING_0_2_0(Release.V0_2_0, Needs.NOTHING);
+    FOLLOWING_PREVIOUS(Release.previous(), Needs.values());
 
     final @Nullable Release leader;
 
@@ -81,14 +71,10 @@ class CallMatrixIT {
     /** Each engine has one state in which it serves every call. */
     Engines engines() {
       return switch (this) {
-        case SERVING, FOLLOWING_0_3_0 -> Engines.ROCKSDB;
+        case SERVING -> Engines.ROCKSDB;
         case JOINING, PARTITIONED -> Engines.MIXED;
         default -> Engines.MEMORY;
       };
-    }
-
-    int featureLevel() {
-      return leader == null ? FeatureLevel.NEWEST : leader.featureLevel;
     }
   }
 
@@ -153,23 +139,10 @@ class CallMatrixIT {
   }
 
   @ParameterizedTest
-  @EnumSource(mode = EnumSource.Mode.MATCH_NONE, names = WITH_OLDER_RELEASE)
+  @EnumSource
   void everyCallObeysEveryRuleOnEveryRoute(State tested) throws Exception {
-    checkAllRoutes(tested);
-  }
-
-  @BeforeRelease
-  @ParameterizedTest
-  @EnumSource(mode = EnumSource.Mode.MATCH_ALL, names = WITH_OLDER_RELEASE)
-  void everyCallObeysEveryRuleUnderALeaderOfAnOlderRelease(State tested) throws Exception {
-    checkAllRoutes(tested);
-  }
-
-  private void checkAllRoutes(State tested) throws Exception {
     state = tested;
-    cluster =
-        new MatrixCluster(
-            directory, state == State.JOINING || state == State.JOINING_0_2_0, state.engines());
+    cluster = new MatrixCluster(directory, state == State.JOINING, state.engines());
     if (state.leader == null) {
       cluster.bootstrap();
     } else {
@@ -230,20 +203,19 @@ class CallMatrixIT {
 
   private void enterState() throws Exception {
     switch (state) {
-      case JOINING, JOINING_0_2_0 -> subject = cluster.beginJoin();
+      case JOINING -> subject = cluster.beginJoin();
       case RESTARTING -> subject = cluster.restartFollower();
       case PARTITIONED -> subject = cluster.isolateLeader();
       case RESET -> cluster.bootstrap();
-      case SERVING, FOLLOWING_PREVIOUS, FOLLOWING_0_3_0, FOLLOWING_0_2_0 -> {}
+      case SERVING, FOLLOWING_PREVIOUS -> {}
     }
   }
 
-  /** Returns whether a call must reach a server that serves it. Load balancers need 0.3.0. */
+  /** Returns whether a call must reach a server that serves it. */
   private boolean isServed(Route route, Needs needs) {
     return switch (route) {
-      case DIRECT -> true;
+      case DIRECT, BALANCED -> true;
       case RELAYED -> state.serves.contains(needs);
-      case BALANCED -> state.featureLevel() >= FeatureLevel.RELAY;
     };
   }
 
@@ -289,23 +261,9 @@ class CallMatrixIT {
   }
 
   private boolean isRight(Route route, Rule rule, CallKind call, @Nullable Throwable thrown) {
-    if (call == CallKind.MEMBER_STATUSES && state.leader == Release.V0_2_0) {
-      // That release has no such method.
-      return thrown == null || thrown instanceof KvException;
-    }
     if (rule.failure == WrongClusterException.class && call.isAdmin()) {
-      // Every current server checks these calls itself, whatever its state. Of an older server,
-      // only the status reveals the cluster.
-      boolean isChecked = state.leader == null || route == Route.RELAYED || call == CallKind.STATUS;
-      return thrown instanceof WrongClusterException || !isChecked;
-    }
-    boolean mayReachOlderServer = state.leader != null && route != Route.RELAYED;
-    if (call == CallKind.READ_LOG && mayReachOlderServer && thrown instanceof RefusedException) {
-      // Releases before 0.8.0 have no such method.
-      return true;
-    }
-    if (call.featureLevel > state.featureLevel() && thrown instanceof RefusedException) {
-      return true;
+      // Every server checks these calls itself, whatever its state.
+      return thrown instanceof WrongClusterException;
     }
     if (!isServed(route, call.needs) && thrown instanceof KvException) {
       return true;

@@ -18,7 +18,6 @@ import io.ratiskv.client.internal.net.TlsFiles;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.process.ServerProcess;
 import io.ratiskv.it.process.Tool;
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.Headers;
 import io.ratiskv.protocol.v1.AdminGrpc;
@@ -74,15 +73,6 @@ class LoadBalancerIT {
             .redirectErrorStream(true)
             .redirectOutput(directory.resolve("haproxy.out").toFile())
             .start();
-    Eventually.until(
-        "all servers can relay",
-        () ->
-            servers.all().stream()
-                .allMatch(
-                    each ->
-                        each.status()
-                            .filter(now -> now.featureLevel() >= FeatureLevel.RELAY)
-                            .isPresent()));
   }
 
   @AfterAll

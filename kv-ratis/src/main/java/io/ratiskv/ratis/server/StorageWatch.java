@@ -2,8 +2,8 @@ package io.ratiskv.ratis.server;
 
 import io.ratiskv.ratis.server.log.LogFiles;
 import io.ratiskv.ratis.storage.CommitRecord;
-import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.runtime.DaemonThreads;
+import io.ratiskv.statemachine.runtime.Fatal;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.LongSupplier;

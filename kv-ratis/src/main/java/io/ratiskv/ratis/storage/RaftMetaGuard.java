@@ -1,8 +1,8 @@
 package io.ratiskv.ratis.storage;
 
-import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.runtime.DaemonThreads;
 import io.ratiskv.statemachine.runtime.DurableFiles;
+import io.ratiskv.statemachine.runtime.Fatal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.Channels;

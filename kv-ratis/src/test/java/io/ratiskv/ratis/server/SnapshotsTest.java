@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.statemachine.KvStateMachine;
-import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.ratis.storage.CommitRecord;
 import io.ratiskv.ratis.storage.DataDirectory;
-import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.runtime.Fatal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.ServerIdentity;
-import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.runtime.LongSteps;
+import io.ratiskv.statemachine.snapshot.StorageConfig;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;

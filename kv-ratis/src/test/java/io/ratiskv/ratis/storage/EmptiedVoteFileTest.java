@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.ratis.ServerIdentity;
-import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.runtime.Fatal;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;

@@ -1,12 +1,12 @@
 package io.ratiskv.service.monitor;
 
 import io.ratiskv.ratis.server.RatisRaft;
-import io.ratiskv.statemachine.SnapshotPolicy;
-import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.database.DiskSpace;
 import io.ratiskv.statemachine.runtime.TaskThread;
 import io.ratiskv.statemachine.snapshot.EngineStatus;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.StorageConfig;
 import java.io.File;
 import java.time.Duration;
 import java.util.function.Supplier;

@@ -8,7 +8,7 @@ import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.service.security.TlsFiles;
-import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;

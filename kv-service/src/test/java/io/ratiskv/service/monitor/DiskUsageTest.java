@@ -3,9 +3,9 @@ package io.ratiskv.service.monitor;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ratiskv.statemachine.StorageConfig.Engine;
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.snapshot.EngineStatus;
+import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;

@@ -2,9 +2,9 @@ package io.ratiskv.service.monitor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ratiskv.statemachine.StorageConfig.Engine;
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.snapshot.EngineStatus;
+import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,11 +2,11 @@ package io.ratiskv.statemachine.database;
 
 import static java.util.Objects.requireNonNull;
 
-import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.disk.DiskState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.database.DatabaseDirectory.Opened;
+import io.ratiskv.statemachine.runtime.Fatal;
 import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.SealedLog;
 import io.ratiskv.statemachine.snapshot.SnapshotFile;

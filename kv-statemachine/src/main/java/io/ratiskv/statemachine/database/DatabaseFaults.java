@@ -1,7 +1,7 @@
 package io.ratiskv.statemachine.database;
 
-import io.ratiskv.statemachine.Fatal;
 import io.ratiskv.statemachine.core.database.StorageException;
+import io.ratiskv.statemachine.runtime.Fatal;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;

@@ -1,8 +1,5 @@
 package io.ratiskv.statemachine.database;
 
-import io.ratiskv.statemachine.Fatal;
-import io.ratiskv.statemachine.SnapshotPolicy;
-import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.core.database.StorageException;
@@ -10,6 +7,7 @@ import io.ratiskv.statemachine.core.snapshot.SnapshotExport;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.database.DatabaseDirectory.Opened;
 import io.ratiskv.statemachine.runtime.DaemonThreads;
+import io.ratiskv.statemachine.runtime.Fatal;
 import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.runtime.TaskThread;
 import io.ratiskv.statemachine.snapshot.EngineStatus;
@@ -19,7 +17,9 @@ import io.ratiskv.statemachine.snapshot.SnapshotContent;
 import io.ratiskv.statemachine.snapshot.SnapshotCounts;
 import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import io.ratiskv.statemachine.snapshot.SnapshotFiles;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import io.ratiskv.statemachine.snapshot.SnapshotStorage;
+import io.ratiskv.statemachine.snapshot.StorageConfig;
 import java.io.File;
 import java.io.IOException;
 import java.util.OptionalLong;

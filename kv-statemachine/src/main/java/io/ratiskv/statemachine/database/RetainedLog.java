@@ -2,10 +2,10 @@ package io.ratiskv.statemachine.database;
 
 import static io.ratiskv.statemachine.snapshot.LogMemory.MAX_ENTRIES;
 
-import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.statemachine.snapshot.BackupHold;
 import io.ratiskv.statemachine.snapshot.LogRetention;
 import io.ratiskv.statemachine.snapshot.SealedLog;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import java.util.concurrent.locks.Lock;
 import java.util.function.LongSupplier;
 

@@ -1,6 +1,5 @@
 package io.ratiskv.statemachine.runtime;
 
-import io.ratiskv.statemachine.Fatal;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

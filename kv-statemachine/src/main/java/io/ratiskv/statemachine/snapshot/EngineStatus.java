@@ -1,6 +1,5 @@
 package io.ratiskv.statemachine.snapshot;
 
-import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.core.database.Database;
 
 /**

@@ -1,7 +1,6 @@
 package io.ratiskv.statemachine.snapshot;
 
 import io.ratiskv.protocol.FeatureLevel;
-import io.ratiskv.statemachine.StorageConfig;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.core.SnapshotView;

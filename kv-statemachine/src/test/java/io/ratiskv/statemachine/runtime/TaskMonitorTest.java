@@ -3,7 +3,6 @@ package io.ratiskv.statemachine.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ratiskv.statemachine.Fatal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

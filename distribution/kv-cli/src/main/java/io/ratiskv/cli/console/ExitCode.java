@@ -5,7 +5,7 @@ import java.util.Map;
 
 /**
  * The exit codes of {@code kv}. They never change, because scripts depend on them. Codes 20 to 26
- * match {@code io.ratiskv.statemachine.Fatal.Reason}.
+ * match {@code io.ratiskv.statemachine.runtime.Fatal.Reason}.
  */
 public enum ExitCode {
   DONE(0, "Success."),

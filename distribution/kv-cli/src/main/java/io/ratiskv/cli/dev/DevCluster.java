@@ -10,7 +10,7 @@ import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServiceLimits;
-import io.ratiskv.statemachine.StorageConfig;
+import io.ratiskv.statemachine.snapshot.StorageConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -8,7 +8,7 @@ import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.bootstrap.Rejoin;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.statemachine.Fatal;
+import io.ratiskv.statemachine.runtime.Fatal;
 import io.ratiskv.statemachine.runtime.TaskThread;
 import io.ratiskv.statemachine.snapshot.DamagedSnapshotsException;
 import java.io.IOException;

@@ -10,7 +10,7 @@ import io.ratiskv.cli.console.SizeConverter;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.ServiceLimits;
-import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -5,7 +5,7 @@ import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.SizeConverter;
 import io.ratiskv.service.config.ServiceLimits;
-import io.ratiskv.statemachine.StorageConfig;
+import io.ratiskv.statemachine.snapshot.StorageConfig;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;

@@ -7,7 +7,7 @@ import io.ratiskv.cli.HelpExamples;
 import io.ratiskv.cli.config.Settings;
 import io.ratiskv.service.config.PlainText;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.statemachine.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package io.ratiskv.ratis.server.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.statemachine.KvStateMachine;
-import io.ratiskv.statemachine.SnapshotPolicy;
-import io.ratiskv.statemachine.StorageConfig;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.StorageConfig;
 import java.util.Map;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;

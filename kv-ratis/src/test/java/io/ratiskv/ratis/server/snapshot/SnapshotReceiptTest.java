@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.KvStateMachine;
-import io.ratiskv.statemachine.SnapshotPolicy;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import io.ratiskv.statemachine.runtime.Writeback;
 import io.ratiskv.statemachine.snapshot.SnapshotFile;
+import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;

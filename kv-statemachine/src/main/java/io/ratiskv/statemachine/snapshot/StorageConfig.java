@@ -1,4 +1,4 @@
-package io.ratiskv.statemachine;
+package io.ratiskv.statemachine.snapshot;
 
 import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.core.watch.ChangeHistory;

@@ -1,6 +1,4 @@
-package io.ratiskv.statemachine;
-
-import io.ratiskv.statemachine.snapshot.LogMemory;
+package io.ratiskv.statemachine.snapshot;
 
 /**
  * Decides when a snapshot is taken: when the entries applied since the last one reach a number of
@@ -53,12 +51,12 @@ public record SnapshotPolicy(long logBytes, long logEntries) {
    * @param entries their number
    * @param snapshotBytes the length of the last snapshot; 0 if there is none
    */
-  boolean isDue(long bytes, long entries, long snapshotBytes) {
+  public boolean isDue(long bytes, long entries, long snapshotBytes) {
     return (reaches(bytes, logBytes) && bytes >= snapshotBytes / 2) || reaches(entries, logEntries);
   }
 
   /** Returns the most entries in the log: what the heap allows, unless the threshold needs more. */
-  long maxLogEntries() {
+  public long maxLogEntries() {
     return logEntries == NEVER || logEntries > Long.MAX_VALUE / INTERVALS
         ? Long.MAX_VALUE
         : Math.max(LogMemory.MAX_ENTRIES, INTERVALS * logEntries);
@@ -68,7 +66,7 @@ public record SnapshotPolicy(long logBytes, long logEntries) {
    * Returns whether an idle server should take a snapshot; never if {@code logBytes} is {@link
    * #NEVER}.
    */
-  boolean isDueWhenIdle(long bytes, long snapshotBytes) {
+  public boolean isDueWhenIdle(long bytes, long snapshotBytes) {
     return logBytes != NEVER && bytes >= Math.max(MIN_BYTES_WHEN_IDLE, snapshotBytes / 8);
   }
 

@@ -1,4 +1,4 @@
-package io.ratiskv.statemachine;
+package io.ratiskv.statemachine.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,4 +1,4 @@
-package io.ratiskv.statemachine;
+package io.ratiskv.statemachine.runtime;
 
 /**
  * Stops a server that cannot continue, usually after an error that makes its state or its responses
