@@ -87,8 +87,7 @@
     <!-- Tests compare messages, in which numbers follow the locale. This one is for the processes that they start. -->
     <test.locale>C.UTF-8</test.locale>
     <test.module.flags/>
-    <!-- Which releases are built from their commits for the compatibility tests, and in which phase. -->
-    <test.releases>previous</test.releases>
+    <!-- The phase in which the previous release is built from its commit, for the compatibility tests. -->
     <test.releases.phase>none</test.releases.phase>
     <!-- A test that hangs fails after six minutes with a thread dump; a module's tests fail after this time. -->
     <test.timeout.mode>enabled</test.timeout.mode>
@@ -523,7 +522,6 @@
               <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
               <junit.jupiter.tempdir.cleanup.mode.default>on_success</junit.jupiter.tempdir.cleanup.mode.default>
               <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
-              <test.excluded>${test.excluded.integration}</test.excluded>
               <test.full>${test.full}</test.full>
               <test.reports>${project.build.directory}/failsafe-reports</test.reports>
             </systemPropertyVariables>
@@ -581,7 +579,6 @@
               <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
               <junit.jupiter.tempdir.cleanup.mode.default>on_success</junit.jupiter.tempdir.cleanup.mode.default>
               <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
-              <test.excluded>${test.excluded.unit}</test.excluded>
               <test.full>${test.full}</test.full>
               <test.reports>${project.build.directory}/surefire-reports</test.reports>
             </systemPropertyVariables>
@@ -776,20 +773,11 @@
       </properties>
     </profile>
     <profile>
-      <!-- Adds those applications to the fast level. integration-tests/releases/compare runs a release's tests of them. -->
-      <id>spring-boot-4</id>
-      <modules>
-        <module>extensions/kv-spring-boot-starter/spring-boot-4</module>
-        <module>integration-tests/spring-boot-example</module>
-      </modules>
-    </profile>
-    <profile>
       <!-- With "full": runs only the tests marked @BeforeRelease. See .ci/before-release. -->
       <id>before-release</id>
       <properties>
         <groups>before-release</groups>
         <test.excluded.level>on-request</test.excluded.level>
-        <test.releases>all</test.releases>
       </properties>
     </profile>
     <!-- A test that is selected by name runs whatever its level is. -->

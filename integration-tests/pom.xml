@@ -150,7 +150,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- Builds the earlier releases that are not cached yet, so that no test's timeout includes that. -->
+        <!-- Builds the previous release unless it is cached, so that no test's timeout includes that. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
@@ -165,7 +165,6 @@
               <target>
                 <exec executable="bash" failonerror="true" logError="true">
                   <arg file="releases/build"/>
-                  <arg value="${test.releases}"/>
                   <arg file="${maven.home}/bin/mvn"/>
                   <arg value="-Dmaven.repo.local=${settings.localRepository}"/>
                 </exec>

@@ -25,7 +25,6 @@ LOADS = [
     # Calls that other work must not delay.
     ("get-beside-leases", 1, 200, SMALL), ("merge-beside-slow-transact", 4, 200, SMALL),
 ]
-ABSENT = {("0.5.0", "transact"), ("0.5.0", "merge-beside-slow-transact")}
 WARM_MILLIS, MEASURED_MILLIS = 1500, 2000
 ROUNDS_IF_WORSE = 3
 # A longest call up to this is a pause of the machine rather than a property of the version.
@@ -121,7 +120,7 @@ def compare(old, new, match):
         both = [medians(each) for each in zip(*rounds[load])]
         cells = [" / ".join(f"{each[i]:,.0f}" if each else "-" for each in both) for i in range(len(Figures._fields))]
         verdict = ", ".join(worse(*both))
-        if any(not figures and (tree.name, load[0]) not in ABSENT for tree, figures in zip((old, new), both)):
+        if not all(both):
             verdict = "does not link"
         print("|", " | ".join([title(load), *cells, str(len(rounds[load])), verdict]), "|")
         if verdict:

@@ -1,7 +1,6 @@
 """Builds the versions that are compared, and starts their processes."""
 
 import contextlib
-import functools
 import os
 import re
 import shutil
@@ -54,9 +53,7 @@ class Tree:
 
     def _build(self):
         print(f"building {self.root}", file=sys.stderr)
-        # Releases before 0.9.0 run the static checks by default.
-        # Those before 0.12.0 need no profile for the modules of Spring Boot 4.
-        run(["mvn", "-q", "-B", "-P!checks,spring-boot-4", "-Denforcer.skip", "-Dspotless.check.skip", "-DskipTests",
+        run(["mvn", "-q", "-B", "-Denforcer.skip", "-DskipTests", "-pl", ":integration-tests,:kv-dist", "-am",
              "package", "dependency:build-classpath", "-Dmdep.outputFile=target/test-class-path"], self.root)
 
     def settings(self, module, element):
@@ -75,13 +72,10 @@ class Tree:
         own = [target / "classes"] if any(target.glob("classes/**/*.class")) else []
         return own + [each for each in libraries if each.suffix == ".jar" and each.parents[1].name != excluded]
 
-    def has_class(self, path):
-        return any((self.root / module / f"target/classes/{path}.class").exists() for module in self.settings(".", "module"))
 
-    def exceptions(self):
-        """Returns the items that exceptions.txt explains for this release."""
-        rows = (line.split(" | ") for line in (RELEASES / "exceptions.txt").read_text().splitlines())
-        return {row[1] for row in rows if len(row) > 2 and row[0] == self.name}
+def exceptions():
+    """Returns the items that exceptions.txt explains."""
+    return {line.split(" | ")[0] for line in (RELEASES / "exceptions.txt").read_text().splitlines()}
 
 
 def junit_launcher(engine):
@@ -101,57 +95,6 @@ def compile_programs(tree):
     programs += ROOT.glob("integration-tests/support/src/**/ReleaseTestRunner.java")
     run([JAVA + "javac", "-proc:none", "-d", PROGRAMS, "-sourcepath", sources,
          "-cp", joined(tree.class_path("integration-tests")), *programs])
-
-
-@functools.cache
-def moved_classes(old: Tree, new: Tree) -> dict[str, str]:
-    """Maps the old name of each class that has changed its package within its module to the new name."""
-    def names(sources: Path) -> set[tuple[str, ...]]:
-        return {each.relative_to(sources).with_suffix("").parts for each in sources.rglob("*.java")}
-
-    moved = {}
-    for module in old.settings(".", "module"):
-        before, after = (names(tree.root / module / "src/main/java") for tree in (old, new))
-        added = {name[-1]: ".".join(name) for name in after - before}
-        moved.update({".".join(name): added[name[-1]] for name in before - after if name[-1] in added})
-    return moved
-
-
-def test_sources(old: Tree, new: Tree, module: str) -> set[str]:
-    """Returns copies of the old release's test sources that use the new names of moved classes."""
-    moved = moved_classes(old, new)
-    copy = WORK / "sources" / module / "java"
-    shutil.copytree(old.root / module / "src/test/java", copy)
-    sources = list(copy.rglob("*.java"))
-    for source in sources:
-        text = re.sub(r"io\.ratiskv\.[a-z.]+[A-Z]\w*", lambda name: moved.get(name[0], name[0]), source.read_text("utf-8"))
-        source.write_text(text, "utf-8")
-    return set(map(str, sources))
-
-
-@functools.cache
-def recompiled_tests(old, new, module):
-    """Returns a directory with the old release's test classes, compiled against the new version where possible.
-
-    The original classes have constants inlined, such as the newest feature level. A source that no longer compiles
-    keeps its original class, so that only the tests that reach the missing internals fail to link."""
-    classes = old.root / module / "target/recompiled-test-classes"
-    shutil.rmtree(classes, ignore_errors=True)
-    shutil.copytree(classes.with_name("test-classes"), classes)
-    sources = test_sources(old, new, module)
-    while sources:
-        errors = subprocess.run(
-            [JAVA + "javac", "-J-XX:TieredStopAtLevel=1", "-J-Duser.language=en", "-proc:none", "-parameters", "-encoding", "UTF-8",
-             "-Xmaxerrs", "10000", "-d", classes, "-cp", joined([classes, *new.class_path(module)]), *sources],
-            text=True, capture_output=True).stderr
-        first_errors = dict(reversed(re.findall(r"^(.*):(\d+: error: .*)", errors, re.MULTILINE)))
-        broken = sources.intersection(first_errors)
-        for source in sorted(broken):
-            print(f"- No longer compiles: {module}, {Path(source).name}:{first_errors[source]}")
-        if not broken:
-            break
-        sources -= broken
-    return classes
 
 
 def joined(class_path):

@@ -13,7 +13,7 @@ public final class RefusedException extends KvException {
     NOT_A_NUMBER,
     /** An increment would overflow a 64-bit integer. */
     OVERFLOW,
-    /** The call requires a feature level that the cluster has not reached. */
+    /** A server runs a release that is too old for this library or this call. */
     UNSUPPORTED,
     /** Any other reason; see the message. */
     OTHER

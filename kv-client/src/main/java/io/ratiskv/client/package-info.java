@@ -118,8 +118,8 @@
  *   <li>{@link io.ratiskv.client.OverloadedException}: too many calls are pending.
  *   <li>{@link io.ratiskv.client.LimitExceededException}: a key, value or transaction violates a
  *       size limit, or the store is full.
- *   <li>{@link io.ratiskv.client.RefusedException}: an increment found a non-numeric value, or
- *       older servers in the cluster don't support the write.
+ *   <li>{@link io.ratiskv.client.RefusedException}: an increment found a non-numeric value, or a
+ *       server is too old for this library.
  *   <li>{@link io.ratiskv.client.ConflictException}: what an open transaction read has changed.
  *   <li>{@link io.ratiskv.client.LeaseEndedException}: a write used an expired or closed lease.
  *   <li>{@link io.ratiskv.client.UnavailableException}: a scan lost its server, or a mirror has

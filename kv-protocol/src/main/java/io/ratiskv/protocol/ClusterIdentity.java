@@ -6,7 +6,8 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 /**
  * The name and the epoch of a cluster. An address may lead to any cluster, so a caller sends the
  * identity that it expects, and the server rejects the call unless it {@linkplain #check matches}.
- * Older servers ignore it, so a caller also checks the identity in their responses.
+ * Admin calls have no handshake, so a caller also checks the identity in their responses: a server
+ * that is too old would ignore it.
  *
  * @param name empty if it is unknown
  * @param epoch 0 if it is unknown
@@ -15,7 +16,7 @@ public record ClusterIdentity(String name, long epoch) {
   /** Matches every cluster. */
   public static final ClusterIdentity ANY = new ClusterIdentity("", 0);
 
-  /** The start of a rejection's description. Servers of release 0.4.0 send it too. */
+  /** The start of a rejection's description. */
   private static final String MISMATCH = "the call reached another cluster: ";
 
   /** Returns the identity that a call expects. A malformed epoch matches no cluster. */

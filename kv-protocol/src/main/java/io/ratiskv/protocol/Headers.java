@@ -15,22 +15,20 @@ public final class Headers {
 
   /**
    * The epoch of the cluster that the caller expects, as an unsigned decimal number. A server of
-   * another epoch rejects the call with {@code ABORTED}. Servers before 0.4.0 ignore it.
+   * another epoch rejects the call with {@code ABORTED}.
    */
   public static final Metadata.Key<String> EPOCH = key("kv-epoch");
 
-  /** The cluster name that the caller expects, like {@link #EPOCH}. Ignored before 0.5.0. */
+  /** The cluster name that the caller expects, like {@link #EPOCH}. */
   public static final Metadata.Key<String> CLUSTER = key("kv-cluster");
 
   /**
    * Identifies a client to operators: a random ID, the release of its library, and its
-   * percent-encoded name, separated by spaces. Ignored before 0.8.0.
+   * percent-encoded name, separated by spaces.
    */
   public static final Metadata.Key<String> CLIENT = key("kv-client");
 
-  /**
-   * Sent with {@link #CALLER}: the client's address, as {@code host:port}. Ignored before 0.8.0.
-   */
+  /** Sent with {@link #CALLER}: the client's address, as {@code host:port}. */
   public static final Metadata.Key<String> ADDRESS = key("kv-address");
 
   private Headers() {}

@@ -26,7 +26,7 @@ public final class Limits {
    */
   public static final int MAX_TRANSACTION_PARTS = 8 * MAX_BATCH_OPERATIONS;
 
-  /** The number of conditions and operations that a transaction may have at every feature level. */
+  /** The number of conditions and operations that a transaction may have below feature level 8. */
   public static final int MAX_SMALL_TRANSACTION_PARTS = 1024;
 
   /**

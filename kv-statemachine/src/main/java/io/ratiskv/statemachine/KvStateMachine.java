@@ -354,8 +354,7 @@ public final class KvStateMachine extends BaseStateMachine {
 
   /**
    * Initializes the state if no snapshot was loaded. A {@code kv server} cluster always starts from
-   * a snapshot. Other clusters, such as Ratis's MiniRaftCluster, start from their first entry and
-   * have no servers of older versions, so they use the newest feature level.
+   * a snapshot. Other clusters, such as Ratis's MiniRaftCluster, start from their first entry.
    */
   private void beginWithoutSnapshot() {
     if (applied.isEmpty()) {

@@ -1,7 +1,6 @@
 package io.ratiskv.tpcc;
 
 import io.ratiskv.client.KvClient;
-import io.ratiskv.client.KvClientBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,11 +19,6 @@ import picocli.CommandLine.Option;
 /** Loads the data, runs the terminals and the consistency checks, and prints the results. */
 @Command(name = "tpcc", showDefaultValues = true, description = "Replaces all keys under tpcc/.")
 public final class Tpcc implements Callable<Integer> {
-  /** False if the client of a release before 0.9.0 is measured. */
-  private static final boolean HAS_STRICT_MODE =
-      Stream.of(KvClientBuilder.class.getMethods())
-          .anyMatch(method -> method.getName().equals("strictTransactions"));
-
   @Option(names = "--endpoints", required = true)
   String endpoints = "";
 
@@ -54,8 +48,7 @@ public final class Tpcc implements Callable<Integer> {
   }
 
   private KvClient connect() {
-    KvClientBuilder builder = KvClient.builder().endpoints(endpoints.split(",", -1));
-    return (HAS_STRICT_MODE ? builder.strictTransactions(true) : builder).build();
+    return KvClient.builder().endpoints(endpoints.split(",", -1)).build();
   }
 
   @Override
@@ -67,12 +60,11 @@ public final class Tpcc implements Callable<Integer> {
       Schema db = new Schema(patient);
       new Population(patient, db).load(warehouses);
       System.out.printf(
-          "%d terminals, %d clients, %d warehouses%s%s%n",
+          "%d terminals, %d clients, %d warehouses%s%n",
           terminals,
           clients,
           warehouses,
-          batched ? ", batched" : "",
-          HAS_STRICT_MODE ? ", strict" : "");
+          batched ? ", batched" : "");
 
       Results results = new Results();
       Transactions work = new Transactions(db, batched);

@@ -82,7 +82,7 @@ class WatchCommandTest {
     @Override
     public StreamObserver<ClientMessage> connect(StreamObserver<ServerMessage> out) {
       Welcome.Builder welcome = Welcome.newBuilder().setProtocolVersion(1).setServer("n1");
-      welcome.getLeaderBuilder().setServer("n1");
+      welcome.setAcceptsScanOrder(true).getLeaderBuilder().setServer("n1");
       out.onNext(ServerMessage.newBuilder().setWelcome(welcome).build());
       return new StreamObserver<>() {
         @Override
@@ -99,7 +99,27 @@ class WatchCommandTest {
     }
 
     @Override
-    public void watch(WatchRequest request, StreamObserver<WatchReply> out) {
+    public StreamObserver<WatchRequest> pacedWatch(StreamObserver<WatchReply> out) {
+      return new StreamObserver<>() {
+        private boolean hasStarted;
+
+        @Override
+        public void onNext(WatchRequest request) {
+          if (!hasStarted) {
+            hasStarted = true;
+            serve(request, out);
+          }
+        }
+
+        @Override
+        public void onError(Throwable failure) {}
+
+        @Override
+        public void onCompleted() {}
+      };
+    }
+
+    private static void serve(WatchRequest request, StreamObserver<WatchReply> out) {
       assertThat(request.getFrom().toStringUtf8()).isEqualTo("a/");
       WatchReply.Builder state = WatchReply.newBuilder().setIsState(true).setVersion(2);
       state.addStateBuilder().setKey(bytes("a/1")).setValue(bytes("one")).setVersion(1);

@@ -21,8 +21,8 @@ import java.util.function.Consumer;
  * </pre>
  *
  * <p>TIME is when the job is due, in 19 digits of milliseconds, and the rest has the form of a
- * UUID. Releases up to 0.2.0 wrote a random UUID there. They deliver every key under the prefix
- * that does not end in {@code /worker}, so all other keys must have that ending.
+ * UUID. Stored jobs of releases up to 0.2.0 have a random UUID there. Every key under the prefix
+ * that does not end in {@code /worker} is a job, so all other keys must have that ending.
  */
 final class JobKeys {
   static final String CLAIM = "/worker";

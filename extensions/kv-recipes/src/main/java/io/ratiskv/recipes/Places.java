@@ -18,9 +18,8 @@ import java.util.stream.Stream;
  * key that consists of the name, {@code #} and a UUID. Places are ordered by version. Any other key
  * under the prefix belongs to the application and is ignored.
  *
- * <p>Every release uses this layout, which is how old and new libraries exclude each other. Old
- * libraries treat every key under the prefix as a place, so no other key may be stored there, and a
- * place must never be rewritten.
+ * <p>The layout must not change, because the libraries of two releases exclude each other through
+ * it. A place must never be rewritten.
  */
 final class Places {
   record Place(String key, String value) {}

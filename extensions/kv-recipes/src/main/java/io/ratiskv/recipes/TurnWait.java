@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Blocks one waiter's thread until the lock is handed over, or until it should check again.
  *
- * <p>No signal is sent if a holder's lease expires or if it runs an older library. A lock waiter
- * therefore also watches its predecessor's key after a short time. A semaphore waiter, which any
- * holder can unblock, polls every second. Only a client's oldest waiter does either, because its
- * other waiters cannot acquire first.
+ * <p>No signal is sent if a holder's lease expires. A lock waiter therefore also watches its
+ * predecessor's key after a short time. A semaphore waiter, which any holder can unblock, polls
+ * every second. Only a client's oldest waiter does either, because its other waiters cannot acquire
+ * first.
  */
 final class TurnWait {
   /** The wait before also watching the predecessor. Most contended waits are shorter. */

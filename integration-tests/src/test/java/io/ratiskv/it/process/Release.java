@@ -68,14 +68,10 @@ public enum Release {
       throw new IllegalStateException("only the data of release " + version + " is supported");
     }
     String script = RELEASES.resolve("build").toString();
-    try {
-      String printed = Shell.run("bash", script, version, maven(), localRepository()).strip();
-      return Path.of(printed.substring(printed.lastIndexOf('\n') + 1));
-    } catch (IOException e) {
-      String missing = "this checkout lacks the commit of release " + version;
-      assumeFalse(String.valueOf(e.getMessage()).contains(missing), missing);
-      throw e;
-    }
+    String printed = Shell.run("bash", script, maven(), localRepository()).strip();
+    String missing = "this checkout lacks the commit of release " + version;
+    assumeFalse(printed.contains(missing), missing);
+    return Path.of(printed.substring(printed.lastIndexOf('\n') + 1));
   }
 
   private static String maven() {

@@ -2,15 +2,22 @@ package io.ratiskv.it.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ratiskv.client.If;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.Transaction;
 import io.ratiskv.it.AppendLoad;
 import io.ratiskv.it.Engines;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.JvmServers;
 import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.v1.AdminGrpc;
+import io.ratiskv.protocol.v1.BootstrapState;
+import io.ratiskv.protocol.v1.GetBootstrapStateRequest;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
@@ -26,6 +33,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.ratis.thirdparty.io.grpc.Server;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -99,6 +109,7 @@ class ReleaseIT {
     for (int round = 0; round < engines.length; round++) {
       KvServer server = start(Engines.configure(config, engines[round]).build());
       try (KvClient kv = KvClient.builder().endpoints(self.client().toString()).build()) {
+        assertTheFirstCallMayNeedTheNewestLevel(List.of(self.client().toString()));
         kv.put("~" + round, "write");
         assertThat(scan(self.client().toString()))
             .startsWith(withoutTtls(release.contents(recording)).toArray(String[]::new));
@@ -106,6 +117,60 @@ class ReleaseIT {
       } finally {
         server.close();
       }
+    }
+  }
+
+  private static void assertTheFirstCallMayNeedTheNewestLevel(List<String> endpoints) {
+    Transaction large = new Transaction().when("~", If.notLeased());
+    for (int i = 0; i < Limits.MAX_SMALL_TRANSACTION_PARTS; i++) {
+      large.delete("~/" + i);
+    }
+    try (KvClient kv =
+        KvClient.builder().endpoints(endpoints).timeout(Eventually.TIMEOUT).build()) {
+      assertThat(kv.commit(large).applied()).isTrue();
+    }
+  }
+
+  @Test
+  void aServerWithOldDataRefusesToStartBesideAPeerThatCannotApplyItsEntries() throws IOException {
+    Release.V0_9_0.copyData("", folder.resolve("data"));
+    List<Member> members = List.of(member("n1"), member("n2"));
+    ServerConfig config =
+        ServerConfig.builder(Release.CLUSTER, "n1", members, folder.resolve("data")).build();
+    AdminGrpc.AdminImplBase oldPeer =
+        new AdminGrpc.AdminImplBase() {
+          @Override
+          public void getBootstrapState(
+              GetBootstrapStateRequest request, StreamObserver<BootstrapState> out) {
+            out.onNext(
+                BootstrapState.newBuilder()
+                    .setCluster(Release.CLUSTER)
+                    .setServer("n2")
+                    .setMember(true)
+                    .setFeatureLevel(7)
+                    .build());
+            out.onCompleted();
+          }
+        };
+    Server peer =
+        NettyServerBuilder.forAddress(members.get(1).client().address())
+            .addService(oldPeer)
+            .build()
+            .start();
+    try {
+      assertThatThrownBy(() -> start(config))
+          .isInstanceOf(IllegalArgumentException.class)
+          .hasMessageContainingAll("n2", "before 0.10.0", "stop all servers");
+    } finally {
+      peer.shutdownNow();
+    }
+
+    KvServer server = start(config);
+    try {
+      assertThat(scan(members.get(0).client().toString()))
+          .isEqualTo(withoutTtls(Release.V0_9_0.contents("")));
+    } finally {
+      server.close();
     }
   }
 
@@ -137,7 +202,8 @@ class ReleaseIT {
 
   @ParameterizedTest
   @EnumSource
-  void aBackupOfTheReleaseBecomesANewCluster(Release release) throws IOException {
+  void aBackupOfTheReleaseBecomesAClusterWhoseQuorumServesEveryFeatureAtOnce(Release release)
+      throws IOException {
     // Both engines write the same format.
     String recording = release.recordings().get(release.recordings().size() - 1);
     List<Member> members = Stream.of(servers.members().split(",")).map(Member::parse).toList();
@@ -158,7 +224,9 @@ class ReleaseIT {
     List<String> endpoints = members.stream().map(member -> member.client().toString()).toList();
     JvmServers cluster = new JvmServers();
     try (KvAdmin admin = KvAdmin.withTimeout(Eventually.TIMEOUT)) {
-      cluster.startTogether(configs);
+      cluster.startTogether(configs.subList(1, 3));
+      assertTheFirstCallMayNeedTheNewestLevel(endpoints);
+      cluster.start(configs.get(0));
       for (String endpoint : endpoints) {
         Eventually.until(endpoint + " is ready", () -> admin.status(endpoint).ready());
       }
@@ -296,7 +364,7 @@ class ReleaseIT {
   }
 
   @Test
-  void noCallOfEitherVersionFailsBeforeDuringOrAfterARollingUpgrade() throws Exception {
+  void noCallOfEitherVersionFailsBeforeDuringOrAfterARollingUpgradeAndARollback() throws Exception {
     Release release = Release.previous();
     servers.runFrom(release.classPath());
     servers.startAll();
@@ -314,6 +382,16 @@ class ReleaseIT {
       List<ServerProcess> order = new ArrayList<>(servers.allBut(first));
       order.add(0, first);
       for (ServerProcess server : order) {
+        server.stop();
+        servers.start(server);
+        servers.awaitUp(server);
+        load.awaitMore(100);
+        old.append(100);
+      }
+
+      // Roll a quorum back.
+      servers.runFrom(release.classPath());
+      for (ServerProcess server : servers.allBut(first)) {
         server.stop();
         servers.start(server);
         servers.awaitUp(server);

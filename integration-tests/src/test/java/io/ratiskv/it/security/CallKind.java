@@ -128,7 +128,6 @@ enum CallKind {
           .containsExactly(PASSWORD);
     }
   },
-  /** Older leaders serve this as a transaction. */
   VIEW_GET(Needs.LEADER, "") {
     @Override
     void make(Caller c) {

@@ -164,11 +164,16 @@ public final class DataDirectory implements AutoCloseable {
 
   private static DataDirectoryException wrongOwner(
       Path directory, ServerIdentity expected, Incarnation found) {
+    String remedy =
+        found.server().cluster().equals(expected.cluster())
+            ? "keep this data. If it is this server's, set id and the server's entry in servers to "
+                + MemberNames.nameOf(found.server().server())
+                + "; otherwise start the server with its own data directory"
+            : "keep this data. If it is this server's, set cluster to "
+                + found.server().cluster()
+                + "; otherwise start the server with its own data directory";
     return new DataDirectoryException(
-        directory,
-        "the data of " + expected,
-        "the data of " + found.server(),
-        "start the server with its own data directory, or with an absent or empty one");
+        directory, "the data of " + expected, "the data of " + found.server(), remedy);
   }
 
   static boolean isAbsentOrEmpty(Path directory) throws IOException {

@@ -2,7 +2,6 @@ package io.ratiskv.ratis.storage;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.LogEntry;
@@ -12,6 +11,7 @@ import io.ratiskv.protocol.v1.Operations;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.decode.ReplayRules;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import io.ratiskv.testing.Slow;
@@ -64,7 +64,7 @@ class SmallHeapTest {
             .build();
     OpenSession open = OpenSession.newBuilder().setNonce(ByteString.copyFrom(new byte[16])).build();
     return LogEntry.newBuilder()
-        .setFeatureLevel(FeatureLevel.BASIC)
+        .setFeatureLevel(ReplayRules.BASIC)
         .addCommands(Command.newBuilder().setOpen(open))
         .addCommands(Command.newBuilder().setBatch(batch))
         .build()

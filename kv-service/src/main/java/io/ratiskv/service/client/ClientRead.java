@@ -69,7 +69,7 @@ record ClientRead(
         System.nanoTime());
   }
 
-  /** A stale read counts as a scan, which is what older clients send for it. */
+  /** A stale read counts as a scan in the metrics. */
   private Kind kind() {
     return isStale ? Kind.SCAN : Kind.READ;
   }

@@ -7,7 +7,7 @@ import org.slf4j.LoggerFactory;
 
 /** The release of this server. */
 public final class ServerRelease {
-  /** The version in the jar's manifest, such as "0.6.0"; "unknown" if there is none. */
+  /** The version in the jar's manifest, such as "0.14.0"; "unknown" if there is none. */
   public static final String NAME =
       requireNonNullElse(ServerRelease.class.getPackage().getImplementationVersion(), "unknown");
 

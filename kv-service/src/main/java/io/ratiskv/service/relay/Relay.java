@@ -2,7 +2,6 @@ package io.ratiskv.service.relay;
 
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Headers;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.ServerNames;
@@ -42,6 +41,12 @@ import org.jspecify.annotations.Nullable;
  * state: sessions, timeouts and failover work between the client and the leader.
  */
 public final class Relay extends ServerTransportFilter implements ServerInterceptor {
+  /**
+   * The feature level from which a leader applies the caller's permissions instead of this
+   * server's. A server that started before its peers can still follow a leader below it.
+   */
+  private static final int CALLER_LEVEL = 4;
+
   private static final Attributes.Key<Upstream> UPSTREAM = Attributes.Key.create("kv-upstream");
 
   /** Methods that are never relayed, because they apply to the server that receives them. */
@@ -113,13 +118,12 @@ public final class Relay extends ServerTransportFilter implements ServerIntercep
   }
 
   /**
-   * Returns whether a call can be relayed. Authenticated calls require feature level 4, because an
-   * older leader would apply this server's permissions instead of the caller's.
+   * Returns whether a call can be relayed. An authenticated call also needs {@link #CALLER_LEVEL}.
    */
   private boolean mayRelay(Leader leader, Principal caller) {
     return !leader.getEndpoint().isEmpty()
         && gate.allows(leader.getServer())
-        && (caller.equals(Principal.NOBODY) || raft.state().featureLevel() >= FeatureLevel.RELAY);
+        && (caller.equals(Principal.NOBODY) || raft.state().featureLevel() >= CALLER_LEVEL);
   }
 
   /** The connection to the leader for one client connection. */

@@ -3,7 +3,6 @@ package io.ratiskv.service.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.Command;
@@ -16,6 +15,7 @@ import io.ratiskv.protocol.v1.ReadResult;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.decode.ReplayRules;
 import java.lang.ref.WeakReference;
 import java.util.Collections;
 import java.util.List;
@@ -24,12 +24,12 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
 class ClientReadTest {
-  private KvState state = KvState.empty(0, FeatureLevel.EXPIRY);
+  private KvState state = KvState.empty(0, ReplayRules.EXPIRY);
 
   private void apply(long index, long timeMillis, Command.Builder command) {
     LogEntry entry =
         LogEntry.newBuilder()
-            .setFeatureLevel(FeatureLevel.EXPIRY)
+            .setFeatureLevel(ReplayRules.EXPIRY)
             .setTerm(1)
             .setTimeMillis(timeMillis)
             .addCommands(command)

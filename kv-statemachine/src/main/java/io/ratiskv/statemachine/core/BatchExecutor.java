@@ -2,7 +2,6 @@ package io.ratiskv.statemachine.core;
 
 import static java.util.Objects.requireNonNull;
 
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.WorkSteps;
 import io.ratiskv.protocol.v1.BatchResult;
@@ -16,6 +15,7 @@ import io.ratiskv.protocol.v1.TransactionResult;
 import io.ratiskv.statemachine.core.OperationCounts.Kind;
 import io.ratiskv.statemachine.core.decode.EntryDecoder;
 import io.ratiskv.statemachine.core.decode.PlainPuts;
+import io.ratiskv.statemachine.core.decode.ReplayRules;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.Expiry;
 import io.ratiskv.statemachine.core.map.KeyRange;
@@ -65,7 +65,7 @@ final class BatchExecutor {
   /** Starts an entry at the cluster's feature level, with the limits that the entry carries. */
   void beginEntry(int featureLevel, long maxDataBytes, int maxWork) {
     budget.beginEntry(featureLevel, maxWork);
-    quota.setLimit(featureLevel >= FeatureLevel.ENFORCED_LIMITS ? maxDataBytes : 0);
+    quota.setLimit(featureLevel >= ReplayRules.ENFORCED_LIMITS ? maxDataBytes : 0);
   }
 
   /** Sets the limit on the leases of a principal that an entry carries. */

@@ -1,6 +1,5 @@
 package io.ratiskv.statemachine.core;
 
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Fingerprint;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Batch;
@@ -11,6 +10,7 @@ import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.protocol.v1.SetParameters;
 import io.ratiskv.statemachine.core.decode.EntryDecoder;
 import io.ratiskv.statemachine.core.decode.MalformedException;
+import io.ratiskv.statemachine.core.decode.ReplayRules;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.Expiry;
 import io.ratiskv.statemachine.core.map.FrozenValues;
@@ -93,7 +93,7 @@ public final class KvState {
 
   /** Returns the state before the first entry, at the first feature level. */
   public static KvState empty() {
-    return empty(0, FeatureLevel.BASIC);
+    return empty(0, ReplayRules.BASIC);
   }
 
   /**
@@ -135,7 +135,7 @@ public final class KvState {
       begin(term, read);
       listener.expired(this);
       executor.beginEntry(featureLevel, read.getMaxDataBytes(), read.getMaxWork());
-      if (featureLevel >= FeatureLevel.SESSION_LIMITS) {
+      if (featureLevel >= ReplayRules.SESSION_LIMITS) {
         sessions.setLimits(read.getMaxSessions(), read.getMaxSessionsPerPrincipal());
         executor.setLeaseLimit(read.getMaxSessionsPerPrincipal());
       }
@@ -171,7 +171,7 @@ public final class KvState {
 
   /**
    * Advances the feature level and the cluster time, and deletes expired keys and leases. The first
-   * feature level has no cluster time, because older servers do not support it.
+   * feature level has no cluster time.
    */
   @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread writes.
   private void begin(long term, LogEntry entry) {
@@ -179,12 +179,12 @@ public final class KvState {
       featureLevel = entry.getFeatureLevel();
       rememberPastWrites();
     }
-    if (featureLevel < FeatureLevel.EXPIRY) {
+    if (featureLevel < ReplayRules.EXPIRY) {
       return;
     }
     Expiries expiries = store.expiries();
     expiries.advance(expiries.time().after(term, entry.getTerm(), entry.getTimeMillis()));
-    int keys = store.deleteExpired(version + 1, featureLevel >= FeatureLevel.LEASES_FIRST);
+    int keys = store.deleteExpired(version + 1, featureLevel >= ReplayRules.LEASES_FIRST);
     if (keys > 0) {
       version = version + 1;
       history().publish(version);
@@ -194,7 +194,7 @@ public final class KvState {
   }
 
   private void rememberPastWrites() {
-    if (featureLevel >= FeatureLevel.PAST_WRITES) {
+    if (featureLevel >= ReplayRules.PAST_WRITES) {
       sessions.remember();
     }
   }

@@ -1,7 +1,7 @@
 package io.ratiskv.statemachine.core;
 
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.statemachine.core.decode.ReplayRules;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.KeySelection;
 
@@ -34,7 +34,7 @@ final class WorkBudget {
   /** Starts an entry with the work limit that it carries; 0 stands for the default. */
   void beginEntry(int featureLevel, int maxWork) {
     maxEntryWork = maxWork > 0 ? maxWork : Limits.MAX_ENTRY_WORK;
-    isEnforced = featureLevel >= FeatureLevel.ENFORCED_LIMITS;
+    isEnforced = featureLevel >= ReplayRules.ENFORCED_LIMITS;
     entryWork = 0;
     deletedStepwise = 0;
   }

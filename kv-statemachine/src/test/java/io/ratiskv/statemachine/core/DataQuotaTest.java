@@ -16,13 +16,13 @@ import static io.ratiskv.statemachine.core.Transactions.deleteRange;
 import static io.ratiskv.statemachine.core.Transactions.increment;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.BatchResult;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.OperationRefusal;
 import io.ratiskv.protocol.v1.Selector;
+import io.ratiskv.statemachine.core.decode.ReplayRules;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -35,7 +35,7 @@ class DataQuotaTest {
   private static final long LEASE = 7;
   private static final long YEARS = Limits.MAX_EXPIRY_MILLIS;
 
-  private Replica replica = Replica.of(KvState.empty(0, FeatureLevel.ENFORCED_LIMITS), 0);
+  private Replica replica = Replica.of(KvState.empty(0, ReplayRules.ENFORCED_LIMITS), 0);
   private ClientSession client = new ClientSession(replica, ALICE);
   private long limit = LIMIT;
 
@@ -141,7 +141,7 @@ class DataQuotaTest {
 
   @Test
   void belowFeatureLevelFiveReplicasIgnoreTheDataLimitAsOlderServersDo() {
-    replica = Replica.of(KvState.empty(0, FeatureLevel.SELECTORS), 0);
+    replica = Replica.of(KvState.empty(0, ReplayRules.SELECTORS), 0);
     client = new ClientSession(replica, ALICE);
     assertThat(fits(put("k", "x".repeat(500_000)))).isTrue();
   }

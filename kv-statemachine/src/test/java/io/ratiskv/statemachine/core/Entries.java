@@ -16,6 +16,7 @@ import io.ratiskv.protocol.v1.Operation.Kind;
 import io.ratiskv.protocol.v1.OperationRefusal;
 import io.ratiskv.protocol.v1.Operations;
 import io.ratiskv.protocol.v1.SetParameters;
+import io.ratiskv.statemachine.core.decode.ReplayRules;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
@@ -34,7 +35,7 @@ public final class Entries {
   /** Encodes an entry at the first feature level. */
   public static byte[] entry(io.ratiskv.protocol.v1.Command... commands) {
     return LogEntry.newBuilder()
-        .setFeatureLevel(FeatureLevel.BASIC)
+        .setFeatureLevel(ReplayRules.BASIC)
         .addAllCommands(List.of(commands))
         .build()
         .toByteArray();
@@ -76,7 +77,7 @@ public final class Entries {
   /** Encodes a barrier with the leader's digest after the entry at {@code index}. */
   public static byte[] barrier(long index, long digest) {
     return LogEntry.newBuilder()
-        .setFeatureLevel(FeatureLevel.BASIC)
+        .setFeatureLevel(ReplayRules.BASIC)
         .setCheck(DigestCheck.newBuilder().setIndex(index).setDigest(digest))
         .build()
         .toByteArray();

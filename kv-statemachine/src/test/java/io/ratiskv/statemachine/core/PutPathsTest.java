@@ -16,6 +16,7 @@ import io.ratiskv.statemachine.core.decode.EntryDecoder.Request;
 import io.ratiskv.statemachine.core.decode.MalformedException;
 import io.ratiskv.statemachine.core.decode.OperationDecoder;
 import io.ratiskv.statemachine.core.decode.PlainPuts;
+import io.ratiskv.statemachine.core.decode.ReplayRules;
 import io.ratiskv.statemachine.core.disk.DiskReplica;
 import io.ratiskv.statemachine.core.map.Value;
 import io.ratiskv.statemachine.core.watch.ChangeHistory.Change;
@@ -60,7 +61,7 @@ class PutPathsTest {
     String large = "v".repeat(100_000);
     Command puts = new ClientSession(replica, ALICE).batch(put("key", "value"), put("k", large));
     byte[] entry = Entries.entry(puts);
-    assertThat(EntryDecoder.decode(entry, FeatureLevel.BASIC).requests().get(0).isPlain()).isTrue();
+    assertThat(EntryDecoder.decode(entry, ReplayRules.BASIC).requests().get(0).isPlain()).isTrue();
     replica.apply(entry);
     Arrays.fill(entry, (byte) 0);
     assertThat(replica.value("key")).isEqualTo("value");
@@ -109,7 +110,7 @@ class PutPathsTest {
     Run(RandomGenerator random, boolean isOnDisk) throws IOException {
       this.random = random;
       this.puts = new RandomPuts(random);
-      this.level = random.nextInt(FeatureLevel.BASIC, FeatureLevel.NEWEST + 1);
+      this.level = random.nextInt(ReplayRules.BASIC, FeatureLevel.NEWEST + 1);
       this.plain = replica(isOnDisk);
       this.general = replica(isOnDisk);
       general.state().decodeWith(PutPathsTest.this::decodeGenerally);

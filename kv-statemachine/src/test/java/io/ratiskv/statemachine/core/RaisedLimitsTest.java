@@ -6,11 +6,11 @@ import static io.ratiskv.statemachine.core.Entries.open;
 import static io.ratiskv.statemachine.core.Entries.refused;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.protocol.v1.Operation;
+import io.ratiskv.statemachine.core.decode.ReplayRules;
 import io.ratiskv.statemachine.core.disk.DiskReplica;
 import java.io.IOException;
 import java.util.List;
@@ -47,7 +47,7 @@ class RaisedLimitsTest {
 
   @Test
   void theLimitsOfAnEntryAreIgnoredWhileAnOlderServerMayApplyIt() {
-    fill(FeatureLevel.SESSION_LIMITS - 1);
+    fill(ReplayRules.SESSION_LIMITS - 1);
 
     assertThat(replica.state().sessions()).isEqualTo(1_000);
     assertThat(replica.state().leases()).isEqualTo(10_000);
@@ -55,7 +55,7 @@ class RaisedLimitsTest {
 
   @Test
   void bothEnginesRestoreTheLargerStateAndThenFollowTheLimitsOfEachEntry() throws IOException {
-    fill(FeatureLevel.SESSION_LIMITS);
+    fill(ReplayRules.SESSION_LIMITS);
     Command append = Entries.batch(ALICE, LIMIT, 1, 1, Entries.append("k", "once"));
     replica.apply(append);
     DiskReplica disk = DiskReplica.imported(replica.snapshot());

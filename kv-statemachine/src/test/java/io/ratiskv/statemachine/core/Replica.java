@@ -1,6 +1,6 @@
 package io.ratiskv.statemachine.core;
 
-import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.statemachine.core.decode.ReplayRules;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.Frozen;
 import io.ratiskv.statemachine.core.map.Value;
@@ -32,7 +32,7 @@ public final class Replica {
 
   /** Creates an empty replica at the feature level that supports leases and TTLs. */
   public static Replica withExpiry() {
-    return new Replica(KvState.empty(0, FeatureLevel.EXPIRY), 0);
+    return new Replica(KvState.empty(0, ReplayRules.EXPIRY), 0);
   }
 
   public static Replica of(KvState state, long index) {

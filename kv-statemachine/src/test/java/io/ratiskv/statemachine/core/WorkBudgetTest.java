@@ -13,7 +13,6 @@ import static io.ratiskv.statemachine.core.Transactions.increment;
 import static org.apache.ratis.thirdparty.com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.WorkSteps;
 import io.ratiskv.protocol.v1.BatchResult;
@@ -21,6 +20,7 @@ import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Selector;
+import io.ratiskv.statemachine.core.decode.ReplayRules;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.Value;
 import java.util.List;
@@ -33,7 +33,7 @@ class WorkBudgetTest {
   private static final Operation WALK = select("k", Selector.newBuilder().setLeased(true));
   private static final Operation TOO_WIDE = all(deleteRange("k", "m"));
 
-  private final Replica replica = Replica.of(KvState.empty(0, FeatureLevel.ENFORCED_LIMITS), 0);
+  private final Replica replica = Replica.of(KvState.empty(0, ReplayRules.ENFORCED_LIMITS), 0);
   private final ClientSession client = new ClientSession(replica, ALICE);
 
   @Test

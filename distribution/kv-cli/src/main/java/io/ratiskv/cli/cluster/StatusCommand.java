@@ -260,7 +260,7 @@ public final class StatusCommand implements Callable<Integer> {
           .map(one -> new StatusResponse(one.id(), one.endpoint(), one.status(), one.error()))
           .toList();
     } catch (KvException e) {
-      // Older servers do not support this request; the table then shows only --endpoints.
+      // The table then shows only --endpoints.
       return List.of();
     }
   }

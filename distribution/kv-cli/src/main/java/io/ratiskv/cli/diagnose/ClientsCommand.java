@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
     description = {
       "Prints the rows with the most clients, leases, watches and open reads first. The age is that"
           + " of the oldest connection to this leader. A client that a follower relays has its own"
-          + " address. A library before 0.8.0 has no name, and each of its connections is a client.",
+          + " address.",
       "",
       LeaderReport.GROUPS,
       "",

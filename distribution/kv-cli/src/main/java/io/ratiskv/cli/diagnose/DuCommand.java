@@ -28,8 +28,8 @@ import picocli.CommandLine.Parameters;
           + " the key again and 110 bytes. JSON has it as dataBytes, and the keys and values alone as"
           + " bytes.",
       "",
-      "The command needs permission to read the prefix. It transfers the keys, and from servers"
-          + " before 0.8.0 also the values. Like any scan, it yields to writes on a busy server."
+      "The command needs permission to read the prefix. It transfers the keys, but no values."
+          + " Like any scan, it yields to writes on a busy server."
     },
     footer = {"", "Examples:", "  kv du", "  kv du orders/ --depth 2"})
 public final class DuCommand extends DataCommand {

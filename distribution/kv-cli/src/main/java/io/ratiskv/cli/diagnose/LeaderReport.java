@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
  * @param <R> the leader's reply
  */
 abstract class LeaderReport<R> implements Callable<Integer> {
-  static final String NEEDS = "It needs the admin role, and servers of release 0.8.0 or later.";
+  static final String NEEDS = "It needs the admin role.";
 
   static final String GROUPS =
       "Clients with the same name, host, principal and release share a row, with up to three of"

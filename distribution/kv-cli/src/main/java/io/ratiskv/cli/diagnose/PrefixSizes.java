@@ -59,7 +59,7 @@ final class PrefixSizes {
     }
     prefixKeys++;
     // An entry has either its value or the length of it.
-    int size = key.size() + entry.getValueSize() + entry.getValue().size();
+    int size = key.size() + entry.getValueSize();
     prefixBytes += size;
     prefixDataBytes += size + KvState.KEY_OVERHEAD_BYTES;
     if (entry.getExpiresAfterMillis() != 0) {

@@ -108,7 +108,6 @@ public final class CertificateCommand implements Callable<Integer> {
           Authority.read(certificate, key)
               .certify(
                   name,
-                  // Release 0.1.0 reads only the URI form with two slashes.
                   "ratiskv://" + role + "/" + name,
                   role == Role.PEER ? hosts : List.of(),
                   Duration.ofDays(days));

@@ -5,19 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ratiskv.cli.Run;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.ClientMessage;
-import io.ratiskv.protocol.v1.Entry;
 import io.ratiskv.protocol.v1.GetStatusRequest;
 import io.ratiskv.protocol.v1.KvGrpc;
 import io.ratiskv.protocol.v1.Leader;
-import io.ratiskv.protocol.v1.ScanReply;
-import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.protocol.v1.Welcome;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
@@ -27,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the commands against a leader that has no Diagnostics service, and always sends values. */
+/** Runs the commands against a leader that is too old for them. */
 class OlderServerTest {
   private Server server;
   private String endpoint;
@@ -54,14 +50,15 @@ class OlderServerTest {
     Run run = Run.kv(command, "--endpoints", endpoint);
 
     assertThat(run.exitCode()).isEqualTo(3);
-    assertThat(run.err()).contains("upgrade all servers to release 0.8.0");
+    assertThat(run.err()).contains("too old for the command; upgrade all servers");
   }
 
   @Test
-  void duMeasuresTheValuesOfAnOrdinaryScan() {
+  void aCommandThatReadsDataIsRefusedToo() {
     Run run = Run.kv("du", "--endpoints", endpoint);
 
-    assertThat(run.out()).as(run.err()).contains("109 B     1  a/\n").doesNotContain("secret");
+    assertThat(run.exitCode()).isEqualTo(3);
+    assertThat(run.err()).contains("runs a release before 0.11.0");
   }
 
   private static final class OldAdmin extends AdminGrpc.AdminImplBase {
@@ -97,16 +94,6 @@ class OlderServerTest {
           out.onCompleted();
         }
       };
-    }
-
-    @Override
-    public void scan(ScanRequest request, StreamObserver<ScanReply> out) {
-      Entry.Builder entry = Entry.newBuilder().setKey(ByteString.copyFromUtf8("a/b"));
-      if (!request.getKeysOnly()) {
-        entry.setValue(ByteString.copyFromUtf8("secret"));
-      }
-      out.onNext(ScanReply.newBuilder().addEntries(entry).setCount(1).setDone(true).build());
-      out.onCompleted();
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.ratiskv.statemachine.database;
 
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.LogEntry;
@@ -9,6 +8,7 @@ import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Operations;
 import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.statemachine.core.decode.ReplayRules;
 import java.util.Random;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
@@ -60,7 +60,7 @@ final class OneClient {
   }
 
   private void apply(Command.Builder command) {
-    LogEntry.Builder entry = LogEntry.newBuilder().setFeatureLevel(FeatureLevel.BASIC);
+    LogEntry.Builder entry = LogEntry.newBuilder().setFeatureLevel(ReplayRules.BASIC);
     state.apply(1, ++index, entry.addCommands(command).build().toByteArray(), EntryListener.NONE);
   }
 }

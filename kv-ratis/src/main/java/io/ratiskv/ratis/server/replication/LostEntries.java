@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The leader cannot tell, because late rejections of healthy followers look the same. The
  * follower can: each request has the commit index that it last reported. It reports the loss only
- * if requests keep coming while its log stands still. A new leader repairs the log by itself, and
- * releases up to 0.11.0 could report entries that were not on their disk yet.
+ * if requests keep coming while its log stands still, because a new leader repairs the log by
+ * itself.
  *
  * <p>Thread-safe.
  */

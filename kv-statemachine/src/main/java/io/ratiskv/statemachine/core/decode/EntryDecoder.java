@@ -163,7 +163,7 @@ public final class EntryDecoder {
     for (int position : command.getDeniedList()) {
       refused.put(position, OperationRefusal.newBuilder().setCode(Code.DENIED).build());
     }
-    if (level >= FeatureLevel.REFUSALS) {
+    if (level >= ReplayRules.REFUSALS) {
       command.getRefusedList().forEach(refusal -> refused.put(refusal.getPosition(), refusal));
     }
     for (Map.Entry<Integer, OperationRefusal> each : refused.entrySet()) {

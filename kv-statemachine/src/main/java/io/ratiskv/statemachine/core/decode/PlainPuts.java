@@ -15,8 +15,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.WireFormat;
  * a non-empty value, in the usual encoding.
  *
  * <p>{@link OperationDecoder} accepts every such batch at every feature level, with the same keys
- * and values, and decides about all others. Older servers apply every batch through it, so any
- * difference would make the replicas diverge.
+ * and values, and decides about all others. Releases before 0.14.0 applied every batch through it,
+ * so any difference would change the replay of their logs.
  *
  * @param keys the key of each put, which must not be modified
  * @param values the value of each put, which must not be modified

@@ -19,10 +19,7 @@ final class SnapshotFormat {
   /** At most one section, which holds all ids. It is missing if no server was retired. */
   static final byte RETIRED = 5;
 
-  /**
-   * One section. It is omitted at the first feature level, so that older servers can read the
-   * snapshot.
-   */
+  /** One section. It is omitted at the first feature level, which has no cluster time. */
   static final byte TIME = 6;
 
   static final byte LEASES = 7;

@@ -14,6 +14,7 @@ import io.ratiskv.statemachine.core.SnapshotView;
 import io.ratiskv.statemachine.core.Store;
 import io.ratiskv.statemachine.core.decode.EntryDecoder;
 import io.ratiskv.statemachine.core.decode.MalformedException;
+import io.ratiskv.statemachine.core.decode.ReplayRules;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.Expiry;
 import io.ratiskv.statemachine.core.map.FrozenValues;
@@ -64,7 +65,7 @@ public final class SnapshotReader {
   /** The keys of the last section of entries. */
   private final List<Bytes> entries = new ArrayList<>();
 
-  private int featureLevel = FeatureLevel.BASIC;
+  private int featureLevel = ReplayRules.BASIC;
   private ClusterTime time = ClusterTime.START;
   private long leasesExpected;
   private long expiringExpected;
@@ -255,7 +256,7 @@ public final class SnapshotReader {
   }
 
   private void time() throws IOException {
-    featureLevel = (int) in.number("feature level", FeatureLevel.EXPIRY, FeatureLevel.NEWEST);
+    featureLevel = (int) in.number("feature level", ReplayRules.EXPIRY, FeatureLevel.NEWEST);
     time =
         new ClusterTime(
             in.number("time", 0, ClusterTime.MAX_MILLIS),
@@ -305,7 +306,7 @@ public final class SnapshotReader {
       replies.add(new StoredReply(items.readFixed64(), items.readBytes()));
     }
     PastWrites past =
-        featureLevel < FeatureLevel.PAST_WRITES ? null : PastWrites.read(in::number, next);
+        featureLevel < ReplayRules.PAST_WRITES ? null : PastWrites.read(in::number, next);
     sessions.add(
         new Session(lastSession, principal, nonce, next, List.copyOf(replies), touchedAt, past));
   }

@@ -1,12 +1,12 @@
 package io.ratiskv.statemachine.core.snapshot;
 
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.core.Lease;
 import io.ratiskv.statemachine.core.PastWrites;
 import io.ratiskv.statemachine.core.Session;
 import io.ratiskv.statemachine.core.Session.StoredReply;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.SnapshotView;
+import io.ratiskv.statemachine.core.decode.ReplayRules;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.Expiry;
 import io.ratiskv.statemachine.core.map.KeyRange;
@@ -81,7 +81,7 @@ public final class SnapshotWriter {
   /** Writes all sections that precede the sessions, and returns the sessions in their order. */
   Iterator<Session> beforeSessions(SnapshotView view) throws IOException {
     begin(view.summary());
-    if (view.featureLevel() >= FeatureLevel.EXPIRY) {
+    if (view.featureLevel() >= ReplayRules.EXPIRY) {
       time(view);
     }
     return sorted(view.sessions(), Comparator.comparingLong(Session::id)).iterator();

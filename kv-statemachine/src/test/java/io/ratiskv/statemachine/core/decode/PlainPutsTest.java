@@ -6,7 +6,6 @@ import static io.ratiskv.statemachine.core.Entries.put;
 import static io.ratiskv.statemachine.core.Transactions.delete;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.Operation;
 import java.util.stream.IntStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -38,7 +37,7 @@ class PlainPutsTest {
     PlainPuts puts = PlainPuts.decode(bytes);
     assertThat(puts.size()).isEqualTo(PlainPuts.count(bytes));
     if (puts.size() > 0) {
-      assertThat(OperationDecoder.decode(bytes, FeatureLevel.BASIC))
+      assertThat(OperationDecoder.decode(bytes, ReplayRules.BASIC))
           .isEqualTo(IntStream.range(0, puts.size()).mapToObj(i -> putAt(puts, i)).toList());
     }
   }

@@ -2,7 +2,6 @@ package io.ratiskv.statemachine.core.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Parameters;
 import io.ratiskv.statemachine.core.Session;
@@ -10,6 +9,7 @@ import io.ratiskv.statemachine.core.SessionTable;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.SnapshotView;
 import io.ratiskv.statemachine.core.Store;
+import io.ratiskv.statemachine.core.decode.ReplayRules;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.Frozen;
 import io.ratiskv.statemachine.core.map.Value;
@@ -113,7 +113,7 @@ class SnapshotFormatTest {
             2,
             4,
             308);
-    return new KvState(summary, FeatureLevel.BASIC, store, sessions);
+    return new KvState(summary, ReplayRules.BASIC, store, sessions);
   }
 
   private static Bytes nonce(int first) {
