@@ -1,6 +1,7 @@
 package io.ratiskv.client.internal.net;
 
 import io.ratiskv.internal.CriticalThreads;
+import io.ratiskv.protocol.FrameLogs;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -59,6 +60,7 @@ public final class NetworkThreads {
   static {
     // At INFO, this logger reports in every application that epoll is available.
     TCP_METRICS.setLevel(Level.WARNING);
+    FrameLogs.hide();
   }
 
   /** Guarded by the class, as are all fields below. */
