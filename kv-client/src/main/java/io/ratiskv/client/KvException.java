@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 public abstract class KvException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  private final Outcome outcome;
+  /** Set before the exception is published to the caller, as is the next field. */
+  private Outcome outcome;
 
-  /** Set before the exception is published to the caller. */
   private @Nullable RequestId requestId;
 
   KvException(Reason reason) {
-    super(reason.text + " [" + reason.outcome + "]", reason.cause);
+    super(reason.text, reason.cause);
     this.outcome = reason.outcome;
   }
 
@@ -78,6 +78,15 @@ public abstract class KvException extends RuntimeException {
     return (RuntimeException) failure;
   }
 
+  /** Makes this failure of a range deletion's step the failure of the whole deletion. */
+  final KvException afterDeleting(long keys) {
+    if (keys > 0) {
+      outcome = Outcome.UNKNOWN;
+      requestId = RequestId.PARTIAL_DELETION;
+    }
+    return this;
+  }
+
   /** Returns whether the write may have been applied. Always {@code NOT_APPLIED} for a read. */
   public final Outcome outcome() {
     return outcome;
@@ -94,7 +103,9 @@ public abstract class KvException extends RuntimeException {
   /** Returns the message, which ends with the outcome and the request ID, if any. */
   @Override
   public final String getMessage() {
-    String message = String.valueOf(super.getMessage());
+    String partly =
+        RequestId.PARTIAL_DELETION.equals(requestId) ? "; " + RangeDeletion.PARTIAL : "";
+    String message = super.getMessage() + partly + " [" + outcome + "]";
     return requestId == null ? message : message + " request " + requestId;
   }
 }

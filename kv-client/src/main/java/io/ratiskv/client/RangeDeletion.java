@@ -8,6 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The future of a range deletion, which sends one request after another until no key is left. */
 final class RangeDeletion extends CompletableFuture<Long> {
+  static final String PARTIAL =
+      "some keys of the range were deleted, so repeat the call to delete the rest";
+
   private final Supplier<KvFuture<WriteCalls.PartDeleted>> send;
   private final ReentrantLock lock = new ReentrantLock();
 
@@ -43,7 +46,8 @@ final class RangeDeletion extends CompletableFuture<Long> {
         request.whenComplete(
             (part, failure) -> {
               if (failure != null) {
-                completeExceptionally(failure);
+                completeExceptionally(
+                    failure instanceof KvException e ? e.afterDeleting(before) : failure);
               } else if (part.isLast()) {
                 complete(before + part.keys());
               } else {

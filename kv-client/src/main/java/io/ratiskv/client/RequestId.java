@@ -25,6 +25,9 @@ public record RequestId(long epoch, long session, long sequence, int position)
     implements Serializable {
   private static final long serialVersionUID = 1;
 
+  /** Stands for any range deletion that failed after it had deleted keys. No write has this ID. */
+  static final RequestId PARTIAL_DELETION = new RequestId(0, 1, Long.MAX_VALUE, 0);
+
   /**
    * Creates a request ID from its components.
    *

@@ -22,13 +22,26 @@ public sealed interface Resolution {
   /**
    * The write was applied exactly once.
    *
-   * @param version the version of the write; both it and {@code number} are 0 if the servers have
-   *     discarded the result
+   * @param version the version of the write; 0 if the servers have discarded the result
    * @param number for a put or append, the resulting value length in bytes; for an increment, the
    *     sum; for a delete, the number of keys deleted; for a transaction or conditional write, 1 if
    *     the conditions held and 0 otherwise
    */
   record Applied(long version, long number) implements Resolution {
+    /**
+     * Returns the numeric result.
+     *
+     * @throws IllegalStateException if the servers have discarded it, so that {@link #version} is 0
+     */
+    @Override
+    public long number() {
+      if (version == 0) {
+        throw new IllegalStateException(
+            "the write was applied, but the servers have discarded its result. Check that version() is not 0, or read the key");
+      }
+      return number;
+    }
+
     @Override
     public <R> R handle(Handler<R> handler) {
       return handler.applied(this);

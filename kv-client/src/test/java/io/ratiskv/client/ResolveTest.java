@@ -12,6 +12,7 @@ import static io.ratiskv.client.Messages.fenced;
 import static io.ratiskv.client.Messages.refused;
 import static io.ratiskv.client.Messages.values;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.protocol.v1.Batch;
@@ -167,6 +168,7 @@ class ResolveTest {
     stream.reply(
         applied(named, BatchResult.newBuilder().setShortened(true).addWithoutEffect(1).build()));
     assertThat(result(a)).isEqualTo(new Resolution.Applied(0, 0));
+    assertThatIllegalStateException().isThrownBy(((Resolution.Applied) result(a))::number);
     assertThat(result(b)).isEqualTo(NEVER_APPLIED);
   }
 

@@ -58,7 +58,7 @@ public final class KvGroup implements AutoCloseable {
   private volatile CompletableFuture<Void> dataSet = new CompletableFuture<>();
 
   private KvGroup(KvClient kv, String name, String member, String data, Duration ttl) {
-    this.kv = kv;
+    this.kv = Recipes.unchecked(kv);
     this.name = name;
     this.prefix = Recipes.prefix(name);
     this.key = prefix + requireNonNull(member, "member");

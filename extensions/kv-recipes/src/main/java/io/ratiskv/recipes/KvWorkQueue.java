@@ -14,6 +14,7 @@ import io.ratiskv.client.Scan;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.Tx;
 import io.ratiskv.internal.KeyText;
+import io.ratiskv.internal.OperatorCalls;
 import io.ratiskv.recipes.JobClaims.Attempt;
 import io.ratiskv.recipes.JobClaims.Claim;
 import java.time.Duration;
@@ -121,12 +122,10 @@ public final class KvWorkQueue {
   }
 
   /**
-   * Adds a job to a transaction, so that it is queued if and only if the transaction applies. Add
-   * it before any selection or range deletion that covers the queue's own keys; see {@link
-   * Transaction#include}.
+   * Adds a job to a transaction, so that it is queued if and only if the transaction applies.
    *
-   * <p>That also holds after {@link Transaction#otherwise}, and after a selection that finds no
-   * key. Both forms log one warning. To make a job depend on either, use {@link #add(Tx, String)}.
+   * @throws IllegalStateException after {@link Transaction#otherwise} or a selection, because the
+   *     job would depend on neither. To make it depend on one, use {@link #add(Tx, String)}
    */
   public Transaction add(Transaction to, String text) {
     return add(to, text, Duration.ZERO);
@@ -152,7 +151,9 @@ public final class KvWorkQueue {
   }
 
   Transaction addBytes(Transaction to, byte[] payload, Duration delay) {
-    return to.include(keys.add(new Transaction(), payload, delay, 0));
+    Transaction job = keys.add(new Transaction(), payload, delay, 0);
+    OperatorCalls.get().markJob(job);
+    return to.include(job);
   }
 
   /**

@@ -66,18 +66,16 @@ class KvWorkQueueTest {
   void aJobIsAddedAndFinishedExactlyIfABranchedTransactionApplies(KvClient kv) throws Exception {
     KvWorkQueue queue = new KvWorkQueue(kv, "branched", Duration.ofMinutes(1));
     for (int request = 0; request < 3; request++) {
-      Transaction once = new Transaction().when("once", If.absent()).put("once", "").otherwise();
-      assertThat(kv.commit(queue.add(once, "1")).applied()).isEqualTo(request == 0);
+      Transaction once = new Transaction().when("once", If.absent()).put("once", "");
+      assertThat(kv.commit(queue.add(once, "1").otherwise()).applied()).isEqualTo(request == 0);
       assertThat(queue.size()).isOne();
     }
     KeySelector none = KeySelector.prefix("no/");
-    Transaction skips = new Transaction().select(none).put("skipped", "");
-    assertThat(kv.commit(queue.typed(Codec.longs()).add(skips, 2L)).number(0)).isZero();
+    Transaction skips = queue.typed(Codec.longs()).add(new Transaction(), 2L).select(none);
+    assertThat(kv.commit(skips.put("skipped", "")).applied()).isTrue();
     assertThat(kv.get("skipped").found()).isFalse();
-    Transaction suffixed = queue.add(new Transaction(), "3");
-    var unused = kv.commit(new Transaction().select(KeySelector.prefix("once"), suffixed));
 
-    for (String text : List.of("1", "2", "3")) {
+    for (String text : List.of("1", "2")) {
       try (KvWorkQueue.Job job = queue.tryTake(Duration.ZERO).orElseThrow()) {
         assertThat(job.text()).isEqualTo(text);
         assertThat(job.finish(new Transaction().select(none))).isTrue();
@@ -88,22 +86,22 @@ class KvWorkQueueTest {
   }
 
   @Test
-  void aJobAfterASelectionKeepsItsPositionAndIsNotSeenByEarlierOperations(KvClient kv) {
-    KvWorkQueue queue = new KvWorkQueue(kv, "depot/jobs", Duration.ofMinutes(1));
+  void anIncludedWriteAfterASelectionKeepsItsPositionAndIsNotSeenByEarlierOperations(KvClient kv) {
     long version = kv.put("depot/van", "free").version();
     KeySelector van = KeySelector.prefix("depot/van");
+    Transaction load = new Transaction().put("depot/load", "pears");
     for (KeySelector selector : List.of(KeySelector.prefix("depot/"), van)) {
-      Transaction load = queue.add(new Transaction().select(selector), "pears", Duration.ofDays(1));
-      TransactionResult result = kv.commit(load.get("depot/van"));
+      TransactionResult result =
+          kv.commit(new Transaction().select(selector).include(load).get("depot/van"));
       assertThat(result.number(0)).isEqualTo(version);
       assertThat(result.number(1)).isEqualTo("pears".length());
-      assertThat(result.value(4).valueAsString()).isEqualTo("free");
+      assertThat(result.value(2).valueAsString()).isEqualTo("free");
     }
-    assertThat(queue.size()).isEqualTo(2);
 
-    Transaction clear = new Transaction().select(van).deleteRange(KeyRange.prefix("depot/"));
-    var unused = kv.commit(queue.add(clear, "last"));
-    assertThat(queue.size()).isOne();
+    var unused =
+        kv.commit(
+            new Transaction().select(van).deleteRange(KeyRange.prefix("depot/")).include(load));
+    assertThat(kv.count(KeyRange.prefix("depot/"))).isOne();
   }
 
   @Test
