@@ -69,7 +69,7 @@ class ReadsBesideWritesIT {
     String leader = cluster.endpoint(cluster.leader());
     try (KvClient direct = client().build();
         KvClient relayed = Firewall.aroundNamed(client(), leader::equals).build();
-        RedisServer redis = RedisServer.start(client(), freeAddress())) {
+        RedisServer redis = RedisServer.start(client(), freeAddress(), false)) {
       readsOvertakeAnotherThreadsPut(direct);
       readsOvertakeAnotherThreadsPut(relayed);
       readsFollowTheirClientsAsynchronousPut(direct, relayed);

@@ -80,6 +80,7 @@ class RedisTest {
       assertThat(new String(metrics.readAllBytes(), US_ASCII))
           .contains("ratiskv_redis_commands_total 2.0", "ratiskv_redis_connections ");
     }
+    assertThat(send(3, "FLUSHDB")).startsWith("-ERR").contains("--redis-allow-flush");
   }
 
   @Test
@@ -90,9 +91,23 @@ class RedisTest {
     Thread thread = new Thread(command);
     thread.start();
     await().ignoreExceptions().until(() -> send(4, "SET a b").equals("+OK\r\n+OK\r\n"));
+    assertThat(send(4, "FLUSHALL")).startsWith("-ERR").contains("--redis-allow-flush");
     thread.interrupt();
     assertThat(command.get().exitCode()).isZero();
     assertThat(Run.kv(ENVIRONMENT, new byte[0], "get", "a").out()).isEqualTo("b");
+  }
+
+  @Test
+  void kvRedisFlushesIfItsSettingAllowsIt() throws Exception {
+    assertThat(Run.kv(ENVIRONMENT, new byte[0], "put", "old", "1").exitCode()).isZero();
+    String[] words = {"redis", "--listen", at(4).toString(), "--redis-allow-flush"};
+    FutureTask<Run> command = new FutureTask<>(() -> Run.kv(ENVIRONMENT, new byte[0], words));
+    Thread thread = new Thread(command);
+    thread.start();
+    await().ignoreExceptions().until(() -> send(4, "FLUSHDB").equals("+OK\r\n+OK\r\n"));
+    thread.interrupt();
+    assertThat(command.get().exitCode()).isZero();
+    assertThat(Run.kv(ENVIRONMENT, new byte[0], "get", "old").exitCode()).isOne();
   }
 
   @Test

@@ -41,7 +41,10 @@ record Call(Command command, List<byte[]> words, long bytes) {
     try {
       return new Call(Command.find(words), words, bytes);
     } catch (CommandError e) {
-      return invalid(String.valueOf(e.getMessage()));
+      String error = String.valueOf(e.getMessage());
+      return name.equals("select")
+          ? placeholder(connection -> connection.session().failSelect(error))
+          : invalid(error);
     }
   }
 

@@ -31,6 +31,8 @@ record Command(
     @Nullable Body body,
     @Nullable Own own) {
   private static final Set<String> FUNCTIONS = Set.of("fcall", "fcall_ro", "function");
+  private static final Set<String> ON_DATABASE =
+      Set.of("scan", "keys", "dbsize", "flushdb", "flushall", "watch");
   private static final TreeMap<String, Command> ALL = new TreeMap<>();
 
   static {
@@ -63,6 +65,11 @@ record Command(
 
     /** For EVAL and EVALSHA, whose second argument is the number of keys that follow. */
     static final Positions COUNTED = new Positions(0, 0, 1);
+  }
+
+  /** Returns whether the command reads or changes data. */
+  boolean usesDatabase() {
+    return !keys.equals(Positions.NONE) || ON_DATABASE.contains(name);
   }
 
   /** Registers a command that only reads its keys. */

@@ -405,11 +405,11 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
   /** Executes a command, or queues it inside MULTI. Blocks later commands if it is exclusive. */
   CompletableFuture<Reply> run(Call call) {
     Command command = call.command();
-    if (command.writes() && session.meansOtherDatabase()) {
-      server.warn(
-          "The client at {} writes after a failed SELECT. There is only database 0, so it may"
-              + " overwrite that database's keys. Use a key prefix for each database",
-          address());
+    if (session.meansOtherDatabase() && command.usesDatabase()) {
+      return completedFuture(
+          session.fail(
+              "ERR this connection's last SELECT failed, because there is only database 0; send"
+                  + " SELECT 0, and use a key prefix instead of another database"));
     }
     try {
       Reply queued = session.queue(this, call);

@@ -28,7 +28,7 @@ final class ConnectionCommands {
     Command.read("ping", -1, Positions.NONE, ConnectionCommands::ping);
     Command.read("echo", 2, Positions.NONE, (keys, call) -> Reply.bytes(call.word(1)));
     Command.read("time", 1, Positions.NONE, ConnectionCommands::time);
-    Command.own("select", 2, (it, call) -> it.session().select(call.number(1)));
+    Command.own("select", 2, (it, call) -> it.session().select(call));
     Command.own("auth", -2, ConnectionCommands::auth);
     Command.own("hello", -1, ConnectionCommands::hello);
     Command.own("info", -1, ConnectionCommands::info);

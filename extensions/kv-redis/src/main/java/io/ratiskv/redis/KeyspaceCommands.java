@@ -28,7 +28,7 @@ final class KeyspaceCommands {
     Command.ownLater("scan", -2, KeyspaceCommands::scan);
     Command.ownLater("keys", 2, KeyspaceCommands::keys);
     Command.ownLater("dbsize", 1, KeyspaceCommands::size);
-    Command.ownLater("flushdb", -1, KeyspaceCommands::flushDatabase);
+    Command.ownLater("flushdb", -1, KeyspaceCommands::flush);
     Command.ownLater("flushall", -1, KeyspaceCommands::flush);
   }
 
@@ -36,16 +36,15 @@ final class KeyspaceCommands {
     return connection.server().listings().count().thenApply(Reply::number);
   }
 
-  private static CompletableFuture<Reply> flushDatabase(Connection connection, Call call) {
-    // A program that ignored a failed SELECT 9 would otherwise flush database 0 by mistake.
-    require(!connection.session().isOtherDatabase(), CommandError.NO_DATABASE);
-    return flush(connection, call);
-  }
-
   private static CompletableFuture<Reply> flush(Connection connection, Call call) {
     require(
         call.size() == 1 || (call.size() == 2 && call.option(1).matches("A?SYNC")),
         CommandError.SYNTAX);
+    require(
+        connection.server().allowsFlush(),
+        "ERR FLUSHDB and FLUSHALL are disabled, because they would delete the keys, locks and jobs"
+            + " of every application. Delete your own keys with SCAN and DEL, or start the server"
+            + " or proxy with --redis-allow-flush");
     return connection.server().client().deleteRange(KeyRange.all()).thenApply(deleted -> Reply.OK);
   }
 
@@ -66,13 +65,13 @@ final class KeyspaceCommands {
                   + " cursors; restart with 0"
               : "ERR invalid cursor");
     }
-    Glob glob = Glob.ALL;
+    byte[] pattern = {'*'};
     long count = DEFAULT_COUNT;
     boolean hasType = true;
     for (int i = 2; i < call.size(); i += 2) {
       require(i + 1 < call.size(), CommandError.SYNTAX);
       switch (call.option(i)) {
-        case "MATCH" -> glob = new Glob(call.word(i + 1));
+        case "MATCH" -> pattern = call.word(i + 1);
         case "COUNT" -> count = call.number(i + 1);
         case "TYPE" -> hasType = call.option(i + 1).equals("STRING");
         default -> throw new CommandError(CommandError.SYNTAX);
@@ -82,6 +81,7 @@ final class KeyspaceCommands {
     if (!hasType) {
       return CompletableFuture.completedFuture(page(END, List.of()));
     }
+    Glob glob = new Glob(pattern);
     long limit = Math.min(count, MAX_COUNT);
     return list(connection, Scan.of(glob.range()).after(after).limit(limit), glob, PAGE_BYTES)
         .thenApply(

@@ -1,5 +1,7 @@
 package io.ratiskv.redis;
 
+import static java.util.Objects.requireNonNull;
+
 import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.KeyRange;
@@ -7,15 +9,18 @@ import io.ratiskv.client.Scan;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects the keys for KEYS and SCAN within bounded memory. The size of a listing is unknown until
  * it ends, so all start at once and share 1/32 of the heap. One that outgrows it starts again, in
- * turn with the other large ones. Confined to the event loop.
+ * turn with the other large ones. A long listing regularly yields the event loop to the other
+ * clients. Confined to the event loop.
  */
 final class Listings {
   /** A listing up to this size never waits for others. */
@@ -23,8 +28,17 @@ final class Listings {
 
   private static final long MAX_KEY_BYTES = 64L << 20;
 
+  /** The number of keys that a listing requests from its scan at a time. */
+  private static final int BATCH_KEYS = 32;
+
+  /** The {@link Glob#steps} after which a listing yields the event loop: about a millisecond. */
+  private static final long SLICE_STEPS = 1 << 20;
+
+  /** The cost of receiving a key, in the same steps. */
+  private static final long KEY_STEPS = 100;
+
   private final AsyncKvClient kv;
-  private final Executor loop;
+  private final ScheduledExecutorService loop;
   private final long maxSharedBytes;
   private final long maxReplyBytes;
   private long sharedBytes;
@@ -56,7 +70,8 @@ final class Listings {
     }
   }
 
-  Listings(AsyncKvClient kv, Executor loop, long maxSharedBytes, long maxReplyBytes) {
+  Listings(
+      AsyncKvClient kv, ScheduledExecutorService loop, long maxSharedBytes, long maxReplyBytes) {
     this.kv = kv;
     this.loop = loop;
     this.maxSharedBytes = maxSharedBytes;
@@ -129,6 +144,8 @@ final class Listings {
     private long listed;
     private long bytes;
     private long heldBytes;
+    private long steps;
+    private Flow.@Nullable Subscription subscription;
 
     Collector(Glob glob, long pageBytes, boolean isShared) {
       this.glob = glob;
@@ -145,7 +162,8 @@ final class Listings {
     public void onSubscribe(Flow.Subscription scan) {
       // Cancel the scan if the page ends early at a size limit.
       var unused = end.whenComplete((result, failure) -> scan.cancel());
-      scan.request(Long.MAX_VALUE);
+      subscription = scan;
+      scan.request(BATCH_KEYS);
     }
 
     @Override
@@ -155,9 +173,26 @@ final class Listings {
       }
       last = entry.key();
       listed++;
-      if (!glob.matches(last)) {
-        return;
+      steps += KEY_STEPS + glob.steps(last);
+      if (glob.matches(last)) {
+        addLast();
       }
+      if (listed % BATCH_KEYS == 0 && !end.isDone()) {
+        requestBatch();
+      }
+    }
+
+    private void requestBatch() {
+      if (steps < SLICE_STEPS) {
+        requireNonNull(subscription).request(BATCH_KEYS);
+      } else {
+        steps = 0;
+        // Unlike a submitted task, a scheduled one runs only after the loop has served its sockets.
+        var unused = loop.schedule(this::requestBatch, 0, TimeUnit.NANOSECONDS);
+      }
+    }
+
+    private void addLast() {
       keys.add(last);
       bytes += last.length;
       hold(Reply.STRING_OVERHEAD_BYTES + last.length);

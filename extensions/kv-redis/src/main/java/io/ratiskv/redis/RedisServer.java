@@ -66,6 +66,7 @@ public final class RedisServer implements AutoCloseable {
   private final AsyncKvClient kv;
   private final Listings listings;
   private final Executor executor;
+  private final boolean allowsFlush;
   private final BooleanSupplier admits;
   private final Runnable onClose;
   private final Channel port;
@@ -78,19 +79,16 @@ public final class RedisServer implements AutoCloseable {
    *     replies that wait for their commit. One listing may take twice as much, and one read three
    *     times
    */
-  RedisServer(KvClientBuilder client, InetSocketAddress address, long maxHeldBytes)
-      throws IOException {
-    this(client, address, maxHeldBytes, () -> true, () -> {});
-  }
-
-  private RedisServer(
+  RedisServer(
       KvClientBuilder client,
       InetSocketAddress address,
+      boolean allowsFlush,
       long maxHeldBytes,
       BooleanSupplier admits,
       Runnable onClose)
       throws IOException {
     this.maxHeldBytes = maxHeldBytes;
+    this.allowsFlush = allowsFlush;
     this.admits = admits;
     this.onClose = onClose;
     long maxReplyBytes = Math.max(CommandReader.MAX_BYTES, 3 * maxHeldBytes);
@@ -132,24 +130,31 @@ public final class RedisServer implements AutoCloseable {
    *
    * @param client the builder of the client for the cluster; its callback executor and its limit on
    *     buffered reads are replaced
+   * @param allowsFlush whether FLUSHDB and FLUSHALL delete all keys; otherwise they fail
    * @throws IOException if the address cannot be bound
    */
-  public static RedisServer start(KvClientBuilder client, InetSocketAddress address)
-      throws IOException {
-    return start(client, address, () -> true, () -> {});
+  public static RedisServer start(
+      KvClientBuilder client, InetSocketAddress address, boolean allowsFlush) throws IOException {
+    return start(client, address, allowsFlush, () -> true, () -> {});
   }
 
   /**
-   * Starts a server like {@link #start(KvClientBuilder, InetSocketAddress)}, with a further limit
-   * on its connections. Both callbacks run on the server's thread, and must not block.
+   * Starts a server like {@link #start(KvClientBuilder, InetSocketAddress, boolean)}, with a
+   * further limit on its connections. Both callbacks run on the server's thread, and must not
+   * block.
    *
    * @param admits called for each new connection; returns false to refuse it
    * @param onClose called when an admitted connection has closed
    */
   public static RedisServer start(
-      KvClientBuilder client, InetSocketAddress address, BooleanSupplier admits, Runnable onClose)
+      KvClientBuilder client,
+      InetSocketAddress address,
+      boolean allowsFlush,
+      BooleanSupplier admits,
+      Runnable onClose)
       throws IOException {
-    return new RedisServer(client, address, Runtime.getRuntime().maxMemory() / 8, admits, onClose);
+    long maxHeldBytes = Runtime.getRuntime().maxMemory() / 8;
+    return new RedisServer(client, address, allowsFlush, maxHeldBytes, admits, onClose);
   }
 
   private void connect(Channel channel) {
@@ -227,6 +232,10 @@ public final class RedisServer implements AutoCloseable {
         .sorted(Comparator.comparingLong(Connection::id))
         .map(Connection::describe)
         .collect(Collectors.joining());
+  }
+
+  boolean allowsFlush() {
+    return allowsFlush;
   }
 
   long maxHeldBytes() {

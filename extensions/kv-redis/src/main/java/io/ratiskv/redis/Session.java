@@ -4,7 +4,6 @@ import io.ratiskv.redis.Command.Positions;
 import io.ratiskv.redis.Executor.Work;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,11 +32,11 @@ final class Session {
 
   private boolean isResp3;
 
-  /** Whether the client tried to select a database other than 0, which does not exist. */
+  /** Whether the last SELECT failed, so that the client may not mean database 0. */
   private boolean isOtherDatabase;
 
-  /** Whether the open transaction has queued a SELECT that is going to fail. */
-  private boolean queuedOtherDatabase;
+  /** Whether the open transaction has queued SELECT 0, which applies to its later commands. */
+  private boolean hasQueuedSelect;
 
   private Map<ByteBuffer, Long> watched = new LinkedHashMap<>();
 
@@ -60,7 +59,7 @@ final class Session {
     CommandError.require(queue == null, "ERR MULTI calls can not be nested");
     queue = new ArrayList<>();
     hasFailed = false;
-    queuedOtherDatabase = false;
+    hasQueuedSelect = false;
     return Reply.OK;
   }
 
@@ -69,6 +68,11 @@ final class Session {
     Command command = call.command();
     if (queue == null || NOT_QUEUED.contains(command.name())) {
       return null;
+    }
+    boolean isSelect = command.name().equals("select");
+    if (isSelect && !call.text(1).equals("0")) {
+      // It fails now, so that the transaction commits nothing.
+      return select(call);
     }
     if (REFUSED.contains(command.name())) {
       return fail("ERR Command not allowed inside a transaction");
@@ -79,9 +83,7 @@ final class Session {
               .formatted(MAX_PARTS, CommandReader.MAX_BYTES));
     }
     if (!hasFailed) {
-      if (command.name().equals("select")) {
-        queuedOtherDatabase = !Arrays.equals(call.word(1), new byte[] {'0'});
-      }
+      hasQueuedSelect |= isSelect;
       queue.add(command.own() == null ? call : deferred(connection, call));
       queuedBytes += call.bytes();
     }
@@ -153,20 +155,28 @@ final class Session {
   }
 
   /** Implements SELECT. Only database 0 exists. */
-  Reply select(long database) {
-    isOtherDatabase = database != 0;
-    CommandError.require(!isOtherDatabase, CommandError.NO_DATABASE);
+  Reply select(Call call) {
+    Long database = Call.parse(call.word(1));
+    if (database == null) {
+      return failSelect(CommandError.NOT_A_NUMBER);
+    }
+    if (database != 0) {
+      return failSelect(CommandError.NO_DATABASE);
+    }
+    isOtherDatabase = false;
     return Reply.OK;
   }
 
-  /** Returns whether the last {@link #select} failed. */
-  boolean isOtherDatabase() {
-    return isOtherDatabase;
+  /** Fails like {@link #fail}, and makes data commands fail until a SELECT succeeds. */
+  Reply failSelect(String error) {
+    isOtherDatabase = true;
+    hasQueuedSelect = false;
+    return fail(error);
   }
 
   /** Returns whether the client means its next command for a database that does not exist. */
   boolean meansOtherDatabase() {
-    return isOtherDatabase || (isInMulti() && queuedOtherDatabase);
+    return isOtherDatabase && !(isInMulti() && hasQueuedSelect);
   }
 
   /** Selects the protocol version: RESP3 or RESP2. */

@@ -45,7 +45,7 @@ class ClientsTest {
     cluster = shared;
     server =
         RedisServer.start(
-            cluster.client(), new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+            cluster.client(), new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), false);
     lettuce =
         RedisClient.create(
             RedisURI.create(server.address().getHostString(), server.address().getPort()));

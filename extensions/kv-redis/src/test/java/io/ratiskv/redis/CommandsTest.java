@@ -8,8 +8,13 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.ratiskv.testing.Slow;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 import redis.clients.jedis.Connection;
@@ -413,24 +418,55 @@ class CommandsTest extends RedisPort {
   }
 
   @Test
-  void flushdbIsRejectedAfterSelectingAnUnknownDatabase() {
+  void aPortThatDoesNotAllowFlushingRejectsItOnEveryRoute() throws IOException {
+    String disabled =
+        "ERR FLUSHDB and FLUSHALL are disabled, because they would delete the keys, locks and jobs"
+            + " of every application. Delete your own keys with SCAN and DEL, or start the server"
+            + " or proxy with --redis-allow-flush";
+    kv.put("a", "1");
+    try (RedisServer port =
+        RedisServer.start(
+            client(), new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), false)) {
+      for (String flush : List.of("FLUSHDB", "flushall")) {
+        Transcript.check(
+            port.address(),
+            """
+            > %1$s
+            (error) %2$s
+            > %1$s ASYNC
+            (error) %2$s
+            > MULTI
+            "OK"
+            > %1$s
+            (error) ERR Command not allowed inside a transaction
+            > EXEC
+            (error) EXECABORT Transaction discarded because of previous errors.
+            > EVAL "redis.pcall('%1$s') return 1" 0
+            (error) ERR This Redis command is not allowed from script
+            > GET a
+            "1"
+            """
+                .formatted(flush, disabled));
+      }
+    }
+  }
+
+  @Test
+  void aListingThatYieldsToOtherClientsStillFindsEveryKey() {
+    String middle = "a".repeat(4000);
+    IntStream.range(100, 300)
+        .mapToObj(i -> kv.async().put(i + middle + (i % 100 == 99 ? "b" : "c"), ""))
+        .toList()
+        .forEach(CompletableFuture::join);
     check(
         """
-        > SET a 1
-        "OK"
-        > SELECT 9
-        (error) ERR DB index is out of range
-        > FLUSHDB
-        (error) ERR DB index is out of range
-        > GET a
-        "1"
-        > SELECT 0
-        "OK"
-        > FLUSHDB ASYNC
-        "OK"
-        > GET a
-        (nil)
-        """);
+        > KEYS *%1$sb
+        1) "199%2$sb"
+        2) "299%2$sb"
+        > SCAN 0 MATCH user:*%1$sbb
+        (error) ERR the pattern has 1025 bytes from its first wildcard or backslash on, limit 1024; shorten it
+        """
+            .formatted("a".repeat(Glob.MAX_WILDCARD_BYTES - 2), middle));
   }
 
   /** Clients log errors and programs display them, so an error may echo only an option argument. */

@@ -41,7 +41,7 @@ class ConnectionTest {
   static void start(TestCluster cluster) throws IOException {
     server =
         RedisServer.start(
-            cluster.client(), new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+            cluster.client(), new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), false);
   }
 
   @AfterAll
@@ -247,8 +247,7 @@ class ConnectionTest {
     Logger logger = (Logger) LoggerFactory.getLogger(RedisServer.class);
     log.start();
     logger.addAppender(log);
-    InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    try (RedisServer small = new RedisServer(cluster.client(), anyPort, 9 << 20);
+    try (RedisServer small = RedisPort.portWithMemory(cluster.client(), 9 << 20);
         Socket other = new Socket(small.address().getAddress(), small.address().getPort());
         Socket socket = new Socket(small.address().getAddress(), small.address().getPort())) {
       byte[] commands = ("ECHO " + "x".repeat(length) + "\r\n").repeat(100).getBytes(US_ASCII);
@@ -290,10 +289,9 @@ class ConnectionTest {
   @Test
   void commandsQueuedInOpenTransactionsCountTowardTheMemoryLimit(TestCluster cluster)
       throws IOException {
-    InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     String transaction = "MULTI\r\nSET a " + "x".repeat(60_000) + "\r\n";
     List<Socket> sockets = new ArrayList<>();
-    try (RedisServer small = new RedisServer(cluster.client(), anyPort, 1 << 20)) {
+    try (RedisServer small = RedisPort.portWithMemory(cluster.client(), 1 << 20)) {
       for (int i = 0; i < 30; i++) {
         Socket socket = new Socket(small.address().getAddress(), small.address().getPort());
         sockets.add(socket);
@@ -318,7 +316,8 @@ class ConnectionTest {
     InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     int clients = 200;
     List<Socket> sockets = new ArrayList<>();
-    try (RedisServer port = RedisServer.start(cluster.client().callListener(counter), anyPort)) {
+    try (RedisServer port =
+        RedisServer.start(cluster.client().callListener(counter), anyPort, false)) {
       for (int i = 0; i < clients; i++) {
         sockets.add(new Socket(port.address().getAddress(), port.address().getPort()));
       }

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -68,7 +69,7 @@ class LargeRepliesTest extends RedisPort {
     IntStream.range(0, gets).forEach(i -> pipeline.append("GET large" + i % 3 + "\r\n"));
     pipeline.append("INCR done\r\n");
     List<Socket> sockets = new ArrayList<>();
-    try (RedisServer small = new RedisServer(client(), ANY_PORT, 12 << 20)) {
+    try (RedisServer small = portWithMemory(client(), 12 << 20)) {
       for (int i = 0; i < 4; i++) {
         sockets.add(connect(small));
         sockets.get(i).getOutputStream().write(pipeline.toString().getBytes(US_ASCII));
@@ -107,7 +108,7 @@ class LargeRepliesTest extends RedisPort {
   void aReplyThatWasSentNoLongerCountsAgainstItsIdleConnection() throws IOException {
     kv.put("large", value(1));
     List<Jedis> clients = new ArrayList<>();
-    try (RedisServer small = new RedisServer(client(), ANY_PORT, 2 << 20)) {
+    try (RedisServer small = portWithMemory(client(), 2 << 20)) {
       for (int i = 0; i < 8; i++) {
         clients.add(jedis(small));
         assertThat(clients.get(i).get("large")).hasSize(VALUE_BYTES);
@@ -122,7 +123,7 @@ class LargeRepliesTest extends RedisPort {
   void aCommandWhoseValuesExceedTheMemoryFailsAndTheConnectionContinues() throws IOException {
     String[] keys = IntStream.range(0, 10).mapToObj(i -> "large" + i).toArray(String[]::new);
     List.of(keys).forEach(key -> kv.put(key, value(1)));
-    try (RedisServer small = new RedisServer(client(), ANY_PORT, 1_400_000);
+    try (RedisServer small = portWithMemory(client(), 1_400_000);
         Jedis redis = jedis(small)) {
       assertThatThrownBy(() -> redis.mget(keys)).hasMessageContaining("limit 4200000");
       assertThatThrownBy(() -> redis.mget(Collections.nCopies(9, keys[0]).toArray(String[]::new)))
@@ -136,7 +137,7 @@ class LargeRepliesTest extends RedisPort {
   void oneReadMayTakeMoreThanTheMemoryForBufferedReplies() throws IOException {
     String[] keys = IntStream.range(0, 50).mapToObj(i -> "large" + i).toArray(String[]::new);
     List.of(keys).forEach(key -> kv.put(key, value(1)));
-    try (RedisServer small = new RedisServer(client(), ANY_PORT, 9 << 20);
+    try (RedisServer small = portWithMemory(client(), 9 << 20);
         Jedis redis = jedis(small)) {
       assertThat(redis.mget(keys)).hasSize(50).containsOnly(value(1));
     }
@@ -146,7 +147,7 @@ class LargeRepliesTest extends RedisPort {
   void commandsThatNeedNoValuesWorkOnKeysWhoseValuesExceedTheMemory() throws IOException {
     String[] keys = IntStream.range(0, 10).mapToObj(i -> "large" + i).toArray(String[]::new);
     List.of(keys).subList(1, 10).forEach(key -> kv.put(key, value(1).repeat(2)));
-    try (RedisServer small = new RedisServer(client(), ANY_PORT, 1_400_000);
+    try (RedisServer small = portWithMemory(client(), 1_400_000);
         Jedis redis = jedis(small)) {
       assertThat(redis.exists(keys)).isEqualTo(9);
       assertThat(redis.watch(keys)).isEqualTo("OK");
@@ -181,7 +182,7 @@ class LargeRepliesTest extends RedisPort {
       keys.subList(from, from + 200).forEach(key -> puts.put(key, ""));
       assertThat(kv.commit(puts).applied()).isTrue();
     }
-    try (RedisServer small = new RedisServer(client(), ANY_PORT, 2 << 20);
+    try (RedisServer small = portWithMemory(client(), 2 << 20);
         Jedis redis = jedis(small)) {
       assertThatThrownBy(() -> redis.keys("*")).hasMessageContaining("limit 4194304");
 
@@ -204,10 +205,11 @@ class LargeRepliesTest extends RedisPort {
       IntStream.range(from, from + 200).forEach(i -> puts.put(i + "k".repeat(1000), ""));
       assertThat(kv.commit(puts).applied()).isTrue();
     }
-    ExecutorService loop = Executors.newSingleThreadExecutor();
+    ScheduledExecutorService loop = Executors.newSingleThreadScheduledExecutor();
     try (AsyncKvClient own = client().callbackExecutor(loop).buildAsync()) {
       Listings listings = new Listings(own, loop, 1 << 20, 3 << 20);
       Scan all = Scan.of(KeyRange.all());
+      Glob any = new Glob(new byte[] {'*'});
       List<CompletableFuture<Listings.Page>> pages =
           loop.submit(
                   () ->
@@ -215,7 +217,7 @@ class LargeRepliesTest extends RedisPort {
                           .mapToObj(
                               i ->
                                   listings.list(
-                                      all, Glob.ALL, Long.MAX_VALUE, () -> i > 0, () -> i % 2 == 1))
+                                      all, any, Long.MAX_VALUE, () -> i > 0, () -> i % 2 == 1))
                           .toList())
               .get();
 
@@ -256,7 +258,7 @@ class LargeRepliesTest extends RedisPort {
     }
     String mget = largeMget();
     ExecutorService readers = Executors.newCachedThreadPool();
-    try (RedisServer small = new RedisServer(client(), ANY_PORT, 16 << 20);
+    try (RedisServer small = portWithMemory(client(), 16 << 20);
         Socket first = send(small, mget)) {
       expect(first, "*20\r\n");
       try (Socket values = send(small, mget + "\r\nPING");
@@ -287,7 +289,7 @@ class LargeRepliesTest extends RedisPort {
   @Test
   void aClientThatNeverReadsItsLargeReplyIsDisconnectedForOneThatWaits() throws IOException {
     String mget = largeMget();
-    try (RedisServer small = new RedisServer(client(), ANY_PORT, 16 << 20)) {
+    try (RedisServer small = portWithMemory(client(), 16 << 20)) {
       small.replyTurns().patience = Duration.ofMillis(100);
       try (Socket stalled = send(small, mget)) {
         expect(stalled, "*20\r\n");
@@ -303,7 +305,7 @@ class LargeRepliesTest extends RedisPort {
   @Test
   void aClientThatReadsSlowlyIsNotDisconnectedAndLetsOthersPass() throws IOException {
     String mget = largeMget();
-    try (RedisServer small = new RedisServer(client(), ANY_PORT, 16 << 20);
+    try (RedisServer small = portWithMemory(client(), 16 << 20);
         Socket slow = send(small, mget + "\r\nPING")) {
       expect(slow, "*20\r\n");
       AtomicLong left = new AtomicLong(20L * ("$500000\r\n\r\n".length() + VALUE_BYTES));
@@ -328,7 +330,7 @@ class LargeRepliesTest extends RedisPort {
   @Test
   void aClientThatDisconnectsDoesNotBlockTheNextTurn() throws IOException {
     String mget = largeMget();
-    try (RedisServer small = new RedisServer(client(), ANY_PORT, 16 << 20);
+    try (RedisServer small = portWithMemory(client(), 16 << 20);
         Socket first = send(small, mget)) {
       expect(first, "*20\r\n");
       Socket gone = send(small, mget);
@@ -352,7 +354,7 @@ class LargeRepliesTest extends RedisPort {
             .timeout(Duration.ofSeconds(3));
     Semaphore one = new Semaphore(1);
     try (RedisServer port =
-        RedisServer.start(unreachable, ANY_PORT, one::tryAcquire, one::release)) {
+        RedisServer.start(unreachable, ANY_PORT, false, one::tryAcquire, one::release)) {
       send(port, "GET key").close();
       await()
           .until(
@@ -366,7 +368,8 @@ class LargeRepliesTest extends RedisPort {
   @Test
   void aConnectionThatIsNotAdmittedGetsAnErrorAndAClosedOneIsReported() throws IOException {
     Semaphore one = new Semaphore(1);
-    try (RedisServer port = RedisServer.start(client(), ANY_PORT, one::tryAcquire, one::release)) {
+    try (RedisServer port =
+        RedisServer.start(client(), ANY_PORT, false, one::tryAcquire, one::release)) {
       try (Jedis first = jedis(port)) {
         assertThat(first.ping()).isEqualTo("PONG");
         try (Socket second = connect(port)) {

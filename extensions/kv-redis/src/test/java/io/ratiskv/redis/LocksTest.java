@@ -43,7 +43,7 @@ class LocksTest {
     cluster = shared;
     server =
         RedisServer.start(
-            cluster.client(), new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+            cluster.client(), new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), false);
     client =
         RedisClient.create(
             RedisURI.create(server.address().getHostString(), server.address().getPort()));

@@ -48,11 +48,18 @@ abstract class RedisPort {
             });
     kv = client().build();
     server =
-        RedisServer.start(client(), new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        RedisServer.start(
+            client(), new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), true);
   }
 
   static KvClientBuilder client() {
     return KvClient.builder().endpoints(member.client().toString()).timeout(Duration.ofMinutes(1));
+  }
+
+  /** Opens another port, with a limit in bytes on the commands and replies that it buffers. */
+  static RedisServer portWithMemory(KvClientBuilder client, long maxHeldBytes) throws IOException {
+    InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+    return new RedisServer(client, anyPort, false, maxHeldBytes, () -> true, () -> {});
   }
 
   @AfterAll

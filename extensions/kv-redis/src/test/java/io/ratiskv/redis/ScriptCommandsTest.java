@@ -7,8 +7,6 @@ import io.ratiskv.client.Expiry;
 import io.ratiskv.client.Lease;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -320,9 +318,8 @@ class ScriptCommandsTest extends RedisPort {
 
   @Test
   void aTransactionWhoseRepliesExceedTheLimitChangesNothing() throws IOException {
-    InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     String megabyte = "local s = 'x' for i = 1, 20 do s = s .. s end ";
-    try (RedisServer small = new RedisServer(client(), anyPort, 4 << 20);
+    try (RedisServer small = portWithMemory(client(), 4 << 20);
         Jedis redis = connect(small)) {
       for (String result : List.of("return s", "return {{s}}", "return {ok = s}", "error(s)")) {
         Transaction multi = redis.multi();

@@ -140,7 +140,7 @@ class TransactionCommandsTest extends RedisPort {
         "QUEUED"
         > CLIENT SETNAME me
         "QUEUED"
-        > SELECT 1
+        > SELECT 0
         "QUEUED"
         > GET a
         "QUEUED"
@@ -148,7 +148,7 @@ class TransactionCommandsTest extends RedisPort {
         1) "OK"
         2) "OK"
         3) "OK"
-        4) (error) ERR DB index is out of range
+        4) "OK"
         5) "1"
         > CLIENT GETNAME
         "me"

@@ -57,7 +57,9 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("FutureReturnValueIgnored") // A failed close needs no handling.
 public final class HttpServer implements AutoCloseable {
   static final Answer HTML =
-      Answer.html(resource("status.html").replace("// keys.js\n", resource("keys.js")));
+      Answer.html(
+          resource("status.html")
+              .replace("// keys.js and editor.js\n", resource("keys.js") + resource("editor.js")));
 
   private static final Logger LOG = LoggerFactory.getLogger(HttpServer.class);
 
@@ -131,6 +133,7 @@ public final class HttpServer implements AutoCloseable {
   private volatile String start = "reading data";
   private volatile @Nullable StatusReport view;
   private volatile @Nullable HttpData data;
+  private volatile boolean awaitsRedisPort;
 
   /**
    * Creates a server and starts listening.
@@ -213,9 +216,17 @@ public final class HttpServer implements AutoCloseable {
     view = service;
   }
 
+  /**
+   * Makes {@code /readyz} fail until {@link #serve}, which the process calls after its other ports.
+   */
+  public void awaitRedisPort() {
+    awaitsRedisPort = true;
+  }
+
   /** Sets the handler for {@code /kv/} requests. */
   public void serve(HttpData answers) {
     data = answers;
+    awaitsRedisPort = false;
   }
 
   /** Queues a request for a handler thread, or responds with 503 if the queue is full. */
@@ -279,7 +290,10 @@ public final class HttpServer implements AutoCloseable {
 
   private Answer page(String path, StatusReport service, ServerStatus status) {
     return switch (path) {
-      case READY -> Answer.text(status.getReady() ? 200 : 503, status.getReadiness());
+      case READY ->
+          awaitsRedisPort && status.getReady()
+              ? Answer.text(503, "starting: opening the Redis port")
+              : Answer.text(status.getReady() ? 200 : 503, status.getReadiness());
       case "/status" -> Answer.json(StatusJson.of(status).toString());
       case "/cluster" -> Answer.json(cluster.ask(status, service.raft().endpoints()));
       default ->

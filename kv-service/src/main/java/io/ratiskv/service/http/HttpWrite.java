@@ -114,7 +114,7 @@ final class HttpWrite {
 
   /**
    * Adds the idempotency record to the transaction. A second key marks that the write created its
-   * key, because servers compare the whole value of the record with the request's hash.
+   * key, because the whole value of the record is compared with the request's hash.
    */
   private void addRecord(Transaction write, String record, boolean creates) {
     write.when(record, If.absent()).put(record, requestHash(), RECORD_TTL);

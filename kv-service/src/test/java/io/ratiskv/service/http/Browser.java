@@ -93,6 +93,8 @@ final class Browser implements AutoCloseable, WebSocket.Listener {
   /** Loads the page at a local port. */
   void open(int port) {
     String url = "http://127.0.0.1:" + port + "/";
+    // The previous page might ask whether to discard its changes.
+    evaluate("onbeforeunload = null");
     call(session, "Page.navigate", new Json().put("url", url), "frameId");
     awaitValue("location.href + document.readyState", url + "complete");
   }
@@ -102,6 +104,37 @@ final class Browser implements AutoCloseable, WebSocket.Listener {
     // Percent-encoded, the value needs no JSON parser.
     Json encoded = new Json().put("expression", "encodeURIComponent((" + expression + "))");
     return URLDecoder.decode(call(session, "Runtime.evaluate", encoded, "value"), UTF_8);
+  }
+
+  /** Sets the size of the screen in CSS pixels; 0 restores the window's size. */
+  void resize(int width, int height) {
+    Json size = new Json().put("width", width).put("height", height);
+    send(
+        session,
+        "Emulation.setDeviceMetricsOverride",
+        size.put("deviceScaleFactor", 1).put("mobile", false));
+  }
+
+  /** Scrolls to the element that a JavaScript expression returns, and clicks it with the mouse. */
+  void click(String element, int times) {
+    evaluate(element + ".scrollIntoView({ block: 'nearest' })");
+    String box = element + ".getBoundingClientRect()";
+    double x = Double.parseDouble(evaluate(box + ".x + 5"));
+    double y = Double.parseDouble(evaluate(box + ".y + 5"));
+    for (int count = 1; count <= times; count++) {
+      for (String type : List.of("mousePressed", "mouseReleased")) {
+        Json event = new Json().put("type", type).put("button", "left").put("clickCount", count);
+        send(session, "Input.dispatchMouseEvent", event.put("x", x).put("y", y));
+      }
+    }
+  }
+
+  /** Types at the end of the field with this id. */
+  void type(String id, String text) {
+    evaluate(
+        "(field => { field.focus(); field.selectionStart = field.value.length; })"
+            + "(document.getElementById('%s'))".formatted(id));
+    send(session, "Input.insertText", new Json().put("text", text));
   }
 
   /** Waits until the value of a JavaScript expression contains a text. */
@@ -123,17 +156,24 @@ final class Browser implements AutoCloseable, WebSocket.Listener {
     return "document.getElementById('" + id + "').textContent";
   }
 
-  /** Calls a method of a session, or of the browser if that is empty, and returns one field. */
-  private synchronized String call(String of, String method, Json parameters, String field) {
+  /** Calls a method like {@link #send}, and returns one field of its reply. */
+  private String call(String of, String method, Json parameters, String field) {
+    String json = send(of, method, parameters);
+    Matcher value = Pattern.compile('"' + field + "\":\"([^\"]*)\"").matcher(json);
+    assertThat(value.find()).as("%s", json).isTrue();
+    return value.group(1);
+  }
+
+  /** Calls a method of a session, or of the browser if that is empty, and returns the reply. */
+  private synchronized String send(String of, String method, Json parameters) {
     reply = new CompletableFuture<>();
     Json request = new Json().put("id", 1).put("method", method).put("params", parameters);
     socket
         .sendText((of.isEmpty() ? request : request.put("sessionId", of)).toString(), true)
         .join();
     String json = reply.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
-    Matcher value = Pattern.compile('"' + field + "\":\"([^\"]*)\"").matcher(json);
-    assertThat(value.find() && !json.contains("exceptionDetails")).as("%s", json).isTrue();
-    return value.group(1);
+    assertThat(json).doesNotContain("exceptionDetails", "\"error\":");
+    return json;
   }
 
   @Override

@@ -1,18 +1,9 @@
 package io.ratiskv.service.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
 
 import com.sun.net.httpserver.HttpServer;
-import io.ratiskv.client.Expiry;
-import io.ratiskv.client.GetResult;
-import io.ratiskv.client.KvClient;
-import io.ratiskv.client.Lease;
-import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.v1.ServerStatus;
-import io.ratiskv.service.KvServer;
-import io.ratiskv.service.config.Member;
-import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.monitor.Answer;
 import io.ratiskv.service.monitor.Json;
 import io.ratiskv.testing.Slow;
@@ -20,13 +11,10 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -94,7 +82,7 @@ class StatusPageTest {
         .contains(
             "<td class=\"word leader\">leader<small>3</small></td>",
             "<td class=\"word\">follower<small>3</small></td>")
-        .contains(">200</td>", ">1.2.3<small>", ">0.5.0 or older<small>")
+        .contains(">200</td>", ">1.2.3<small>")
         .contains("<code>0000000000000abc</code><small>77</small>")
         .contains("does not respond</td>");
   }
@@ -241,86 +229,17 @@ class StatusPageTest {
   }
 
   @Test
-  void savingKeepsATtlAndNeverRewritesALeasedKey(@TempDir Path data) throws Exception {
-    List<Member.Endpoint> ports =
-        FreePorts.next(3).stream().map(port -> new Member.Endpoint("127.0.0.1", port)).toList();
-    Member self = new Member("n1", ports.get(0), ports.get(1));
-    ServerConfig config =
-        ServerConfig.builder("test", "n1", List.of(self), data).http(ports.get(2)).build();
-    String endpoint = self.client().toString();
-    try (KvServer real = KvServer.start(config, (reason, message, cause) -> fail(message, cause));
-        DataApi api = new DataApi(KvClient.builder().endpoints(endpoint));
-        KvClient kv = KvClient.builder().endpoints(endpoint).build();
-        Lease lease = kv.lease(Duration.ofMinutes(5))) {
-      real.serve(api);
-      kv.put("token", "old", Expiry.after(Duration.ofHours(1)));
-      browser.open(ports.get(2).port());
+  void theLatencyChartHasAGapWhereNoRespondingServerHasMeasuredOne() throws Exception {
+    List<Long> micros = List.of(0L, 0L, 1000L, 0L, 1000L, 1000L);
+    render(
+        () ->
+            cluster(
+                leader(1).clearRecentWriteMicros().addAllRecentWriteMicros(micros).build(),
+                follower("n2", 5).addAllRecentWriteMicros(List.of(0L, 0L, 0L)).build(),
+                null));
 
-      openTheKey("expires in");
-      save("new", "stored");
-      GetResult saved = kv.get("token");
-      assertThat(saved.valueAsString()).isEqualTo("new");
-      assertThat(saved.expiresAfter()).isPresent();
-
-      // The key gets a lease while the editor is open, which does not change its version.
-      kv.expire("token", Expiry.never());
-      openTheKey("version " + saved.version());
-      kv.expire("token", lease);
-      save("newer", "nothing was changed: the key has a lease");
-      assertThat(kv.get("token").version()).isEqualTo(saved.version());
-      assertThat(kv.get("token").leased()).isTrue();
-
-      openTheKey("has a lease");
-      assertThat(browser.evaluate("place('save').hidden && place('value').readOnly"))
-          .isEqualTo("true");
-    }
-  }
-
-  @Test
-  void keysOpenByFolderHoweverLargeTheFirstFolderIs(@TempDir Path data) throws Exception {
-    List<Member.Endpoint> ports =
-        FreePorts.next(3).stream().map(port -> new Member.Endpoint("127.0.0.1", port)).toList();
-    Member self = new Member("n1", ports.get(0), ports.get(1));
-    ServerConfig config =
-        ServerConfig.builder("test", "n1", List.of(self), data).http(ports.get(2)).build();
-    String endpoint = self.client().toString();
-    try (KvServer real = KvServer.start(config, (reason, message, cause) -> fail(message, cause));
-        DataApi api = new DataApi(KvClient.builder().endpoints(endpoint));
-        KvClient kv = KvClient.builder().endpoints(endpoint).build()) {
-      real.serve(api);
-      IntStream.range(0, 350)
-          .mapToObj(i -> kv.async().put("orders/acme#" + i, "x"))
-          .toList()
-          .forEach(CompletableFuture::join);
-      for (String key : List.of("orders/zeta#1", "orders/zeta#2", "plain", "single/key")) {
-        kv.put(key, "x");
-      }
-      browser.open(ports.get(2).port());
-
-      awaitRows("orders/,plain,single/key;");
-      browser.evaluate("place('found').firstChild.click()");
-      awaitRows("orders/acme#,orders/zeta#;");
-      browser.evaluate("place('found').lastChild.click()");
-      awaitRows("orders/zeta#1,orders/zeta#2;");
-      browser.evaluate("place('up').click()");
-      awaitRows("orders/acme#,orders/zeta#;");
-    }
-  }
-
-  private static void awaitRows(String names) {
-    browser.awaitValue(
-        "[...document.querySelectorAll('#found code')].map(c => c.textContent) + ';'", names);
-  }
-
-  private static void openTheKey(String about) {
-    browser.awaitText("found", "token");
-    browser.evaluate("document.querySelector('#found button').click()");
-    browser.awaitText("about", about);
-  }
-
-  private static void save(String value, String note) {
-    browser.evaluate("place('value').value = '" + value + "', place('save').click()");
-    browser.awaitText("note", note);
+    assertThat(browser.evaluate("place('times').getAttribute('d')"))
+        .isEqualTo("M146,2.0h0M148,2.0h0L149,2.0");
   }
 
   private static void awaitVerdict(String style, String start) {

@@ -72,6 +72,7 @@ public record DevCluster(Path data, List<ServerConfig> servers) {
                       .storage(storage)
                       .http(at(ports, i, 2))
                       .redis(at(ports, i, 3))
+                      .redisAllowFlush(true)
                       .build();
                 })
             .toList();

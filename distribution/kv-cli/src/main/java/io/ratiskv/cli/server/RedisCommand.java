@@ -49,6 +49,14 @@ public final class RedisCommand implements Callable<Integer> {
               + " proxy's permissions.")
   private boolean plainText;
 
+  @Setting
+  @Option(
+      names = "--redis-allow-flush",
+      description =
+          "Let Redis clients run FLUSHDB and FLUSHALL, which delete the keys, locks and jobs of"
+              + " every application.")
+  private boolean allowsFlush;
+
   public RedisCommand(Shell shell) {
     this.shell = shell;
   }
@@ -58,7 +66,8 @@ public final class RedisCommand implements Callable<Integer> {
     ServerLog.useInfoLevel();
     try {
       RedisServer redis =
-          RedisServer.start(client.builder(Duration.ofSeconds(10)), endpoint().address());
+          RedisServer.start(
+              client.builder(Duration.ofSeconds(10)), endpoint().address(), allowsFlush);
       shell.say("Redis clients can connect to " + address);
       return Foreground.run(shell, redis::close);
     } catch (IOException e) {

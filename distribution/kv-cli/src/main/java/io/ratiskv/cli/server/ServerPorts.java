@@ -32,7 +32,11 @@ record ServerPorts(@Nullable DataApi http, @Nullable RedisServer redis) {
         config.redis() == null
             ? null
             : RedisServer.start(
-                client(config), config.redis().address(), quota::tryAcquire, quota::release);
+                client(config),
+                config.redis().address(),
+                config.redisAllowFlush(),
+                quota::tryAcquire,
+                quota::release);
     DataApi http = config.http() == null ? null : new DataApi(client(config));
     counter(
         server,
@@ -58,6 +62,7 @@ record ServerPorts(@Nullable DataApi http, @Nullable RedisServer redis) {
           "ratiskv_http_data_requests_total",
           "HTTP API requests received.",
           http::requests);
+      // This comes last, because it lets /readyz succeed.
       server.serve(http);
     }
     return new ServerPorts(http, redis);
