@@ -162,6 +162,13 @@ public final class ServerOptions {
               + " Default: off.")
   @Nullable String redis;
 
+  @Option(
+      names = "--redis-allow-flush",
+      description =
+          "Let Redis clients run FLUSHDB and FLUSHALL, which delete the keys, locks and jobs of"
+              + " every application.")
+  boolean redisAllowFlush;
+
   @Option(names = "--log-json", description = "Log one JSON object per line instead of text.")
   boolean logJson;
 
@@ -198,6 +205,7 @@ public final class ServerOptions {
           .security(security.config())
           .ratisAdmin(endpoint(ratisAdmin))
           .redis(endpoint(redis))
+          .redisAllowFlush(redisAllowFlush)
           .electionTimeout(electionTimeout)
           .listenClient(endpoint(listenClient))
           .listenPeer(endpoint(listenPeer))
@@ -269,6 +277,9 @@ public final class ServerOptions {
     add(words, "--http-hosts", String.join(",", config.httpHosts()), "");
     add(words, "--ratis-admin", config.ratisAdmin(), "");
     add(words, "--redis", config.redis(), "");
+    if (config.redisAllowFlush()) {
+      words.add("--redis-allow-flush");
+    }
     return words;
   }
 
