@@ -33,7 +33,8 @@ spec:
         - name: backup
           image: ratis-kv:0.15.0-SNAPSHOT
           # A subdirectory, because the volume's root belongs to another user.
-          args: [backup, --continuous, /backups/kv, --keep, 7d]
+          # The directory remembers its retention, which is 7d at first. Add --keep to change it.
+          args: [backup, --continuous, /backups/kv]
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: {drop: [ALL]}

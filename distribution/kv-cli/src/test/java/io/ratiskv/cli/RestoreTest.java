@@ -6,6 +6,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.ratis.storage.OfflineData;
 import io.ratiskv.recipes.KvLock;
 import io.ratiskv.statemachine.core.SnapshotSummary;
+import io.ratiskv.statemachine.core.snapshot.Backup;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
@@ -83,6 +84,34 @@ class RestoreTest {
       versions.add(state(into).version());
     }
     assertThat(versions).isSorted().doesNotHaveDuplicates();
+  }
+
+  @Test
+  void dataFromAheadOfTheClockIsRestoredOrForkedOnlyWithTheOverride() throws IOException {
+    long version = 1L << 53;
+    Path ahead = directory.resolve("ahead");
+    try (OutputStream out = Files.newOutputStream(ahead)) {
+      Backup.verify(Path.of(backup)).writeInEpoch(7, version, out);
+    }
+    create("overridden", "restore", ahead.toString(), "--ignore-clock");
+    assertThat(state("overridden").version()).isGreaterThan(version);
+
+    Path into = directory.resolve("refused");
+    String servers = "--servers=a=h:1/h:2";
+    for (Run run :
+        List.of(
+            Run.kv("restore", ahead.toString(), "--into=" + into, servers),
+            Run.kv(
+                "offline",
+                "fork-cluster",
+                "--from",
+                data("overridden"),
+                "--into=" + into,
+                servers))) {
+      assertThat(run.exitCode()).as(run.err()).isEqualTo(3);
+      assertThat(run.err()).contains("fencing tokens", "--ignore-clock");
+    }
+    assertThat(into).doesNotExist();
   }
 
   @Test

@@ -129,7 +129,7 @@ class UndoTest {
     long version = kv.get(prefix + "a").version();
     Run again = undo(damage);
     assertThat(again.exitCode()).isZero();
-    assertThat(again.out()).isEqualTo("0 keys restored, 4 already as before\n");
+    assertThat(again.out()).isEqualTo("0 keys restored, 4 handled by an earlier run\n");
     assertThat(kv.get(prefix + "a").version()).isEqualTo(version);
   }
 
@@ -250,19 +250,20 @@ class UndoTest {
   }
 
   @Test
-  void undoingTheEndOfAnUndoDoesNotBringBackItsProgressKey() {
+  void undoingAnUndoLeavesItsRecord() {
     beginDamage();
     for (int i = 0; i < 400; i++) {
       var unused = kv.async().put(prefix + (1000 + i), "bad");
     }
     assertThat(undo(damage()).out()).isEqualTo("400 keys restored\n");
     prefix = "ratiskv/undo/";
-    List<String> ofProgress = damage().lines().toList();
-    assertThat(ofProgress).hasSize(3);
+    String records = contents();
+    String ofProgress = damage();
+    assertThat(ofProgress).hasLineCount(2);
 
-    assertThat(undo(ofProgress.get(1) + "\n" + ofProgress.get(2)).exitCode()).isZero();
+    assertThat(undo(ofProgress).exitCode()).isZero();
 
-    assertThat(contents()).isEmpty();
+    assertThat(contents()).isEqualTo(records);
   }
 
   @Test
@@ -286,7 +287,9 @@ class UndoTest {
     assertThat(edited.err()).contains("line 1", "previousLength", "Nothing was changed");
     assertThat(undo(damage).out()).isEqualTo("4 keys restored\n");
     assertThat(contents()).isEqualTo(before);
-    assertThat(undo(damage).out()).isEqualTo("0 keys restored, 4 already as before\n");
+    assertThat(undo(damage).out()).isEqualTo("0 keys restored, 4 handled by an earlier run\n");
+    kv.deleteRange(KeyRange.prefix("ratiskv/undo/"));
+    assertThat(undo(damage, "--dry-run").out()).endsWith("4 already as before\n");
     put("appended", "z".repeat(2000));
     assertThat(undo(damage).exitCode()).isEqualTo(9);
   }

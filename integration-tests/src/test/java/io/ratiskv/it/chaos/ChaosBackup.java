@@ -42,7 +42,8 @@ final class ChaosBackup implements AutoCloseable {
                 cluster.tls(),
                 Duration.ofDays(1),
                 PERIOD,
-                Eventually.TIMEOUT),
+                Eventually.TIMEOUT,
+                ""),
             LOG::info,
             (file, summary) -> backupIndex.set(summary.index()));
     task =

@@ -40,8 +40,7 @@ class OfflineDataTest {
 
   private static long create(Path directory) throws IOException {
     List<Peer> members = List.of(new Peer("n1", "h1:1", "h1:2"), new Peer("n2", "h2:1", "h2:2"));
-    return NewCluster.create("orders", members, SnapshotSource.of(SmallState.view()), directory)
-        .epoch();
+    return NewCluster.create("orders", members, SnapshotSource.of(SmallState.view()), directory);
   }
 
   private Path current() {

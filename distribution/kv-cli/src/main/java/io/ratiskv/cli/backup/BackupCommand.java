@@ -11,6 +11,7 @@ import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.console.SignalHook;
 import io.ratiskv.cli.continuous.ContinuousBackup;
+import io.ratiskv.cli.continuous.Retention;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.ServerStatus;
@@ -23,6 +24,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -73,7 +75,7 @@ public final class BackupCommand implements Callable<Integer> {
   @Option(
       names = "--stale",
       description =
-          "Back up the local state of the first server in --endpoints that can serve it. A server"
+          "Back up the local state of the server in --endpoints that has applied the most. A server"
               + " that does not respond within 20 s is passed over. This needs no quorum, but"
               + " acknowledged writes may be missing.")
   private boolean stale;
@@ -86,7 +88,8 @@ public final class BackupCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = DurationConverter.class,
       description =
-          "How far back a continuous backup can restore every point, such as 12h or 30d; m means minutes. Default: 7d.")
+          "How far back a continuous backup can restore every point, such as 12h or 30d; m means minutes."
+              + " The directory remembers it. Default: the last value, or 7d for a new directory.")
   private @Nullable Duration keep;
 
   @Option(names = "--json", description = "Print a JSON object.")
@@ -112,7 +115,7 @@ public final class BackupCommand implements Callable<Integer> {
             ExitCode.USAGE, "a backup is binary: redirect standard output, or specify a file");
       }
       SnapshotSummary summary =
-          stale ? leader.callFirst(this::writeStale, shell::note) : leader.call(this::write);
+          stale ? leader.callMostAdvanced(this::writeStale, shell::note) : leader.call(this::write);
       Consumer<String> report = isPiped() ? shell::note : shell::say;
       report.accept(describe(file, summary));
       return ExitCode.DONE.number();
@@ -140,7 +143,11 @@ public final class BackupCommand implements Callable<Integer> {
     if (isPiped() || (Files.exists(file) && !Files.isDirectory(file))) {
       throw new CommandException(ExitCode.USAGE, "--continuous needs a directory, got " + file);
     }
-    Duration kept = keep == null ? Duration.ofDays(7) : keep;
+    Duration kept =
+        keep != null
+            ? keep
+            : OfflineReport.run(
+                "the continuous backup cannot run", () -> Retention.of(file, Instant.now()));
     ContinuousBackup.Options options =
         new ContinuousBackup.Options(
             file,

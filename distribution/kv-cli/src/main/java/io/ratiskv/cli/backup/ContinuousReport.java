@@ -21,18 +21,12 @@ final class ContinuousReport {
   private ContinuousReport() {}
 
   /**
-   * The result of an examination.
-   *
-   * @param isTorn whether a torn last record was ignored, which does not change the exit code
-   */
-  record Result(ExitCode code, boolean isTorn) {}
-
-  /**
-   * Checks all files, and prints the restorable ranges.
+   * Checks all files, and prints the restorable ranges. A gap or a torn last record fails only an
+   * examination with a rehearsal.
    *
    * @param rehearsal where to replay each range; null for no replay
    */
-  static Result examine(
+  static ExitCode examine(
       Path path, ReplayState.@Nullable Storage rehearsal, boolean json, Shell shell)
       throws IOException {
     LongSteps steps = new LongSteps(shell::note);
@@ -64,12 +58,32 @@ final class ContinuousReport {
               + Count.of(compared, "full backup");
     }
     shell.say(json ? json(path, inventory, faults).toString() : words(path, verdict, inventory));
+    faults.forEach(fault -> shell.note("error: " + fault));
+    List<String> losses = losses(inventory);
+    losses.forEach(loss -> shell.note((rehearsal == null ? "warning: " : "error: ") + loss));
+    boolean hasPassed = faults.isEmpty() && (rehearsal == null || losses.isEmpty());
+    return hasPassed ? ExitCode.DONE : ExitCode.DATA_UNUSABLE;
+  }
+
+  private static List<String> losses(Inventory inventory) {
+    List<String> losses = new ArrayList<>();
+    for (Inventory.Gap gap : inventory.gaps()) {
+      losses.add(
+          "the log has a gap after %s, whose points cannot be restored. %s"
+              .formatted(
+                  gap.after(),
+                  gap.before() == null
+                      ? "Run the backup, so that it takes a full backup"
+                      : "Those from "
+                          + gap.before()
+                          + " on can; the gap stays until it is pruned"));
+    }
+    String tear = inventory.tear();
     List<Inventory.Range> ranges = inventory.ranges();
     if (tear != null && !ranges.isEmpty()) {
-      shell.note(Inventory.tearWarning(tear, ranges.get(ranges.size() - 1).last()));
+      losses.add(Inventory.describeTear(tear, ranges.get(ranges.size() - 1).last()));
     }
-    faults.forEach(fault -> shell.note("error: " + fault));
-    return new Result(faults.isEmpty() ? ExitCode.DONE : ExitCode.DATA_UNUSABLE, tear != null);
+    return losses;
   }
 
   private static String words(Path path, String verdict, Inventory inventory) {

@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
       "Prints each change in order, with its version, time, principal, values and session. It reads"
           + " only the directory, so no access rule applies.",
       "A POINT is a version, a time with an offset or UTC, a Unix time such as @1777896180, or a"
-          + " duration such as 10m for ten minutes ago. If the log has a gap between the points,"
+          + " duration such as 10m for ten minutes ago. If the log has a gap or a torn record between the points,"
           + " the command prints all other changes and exits with 7."
     },
     footer = {

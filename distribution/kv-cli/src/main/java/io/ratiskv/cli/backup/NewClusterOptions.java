@@ -17,9 +17,11 @@ import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.statemachine.core.SnapshotSummary;
+import io.ratiskv.statemachine.core.snapshot.RestoredVersion;
 import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Mixin;
@@ -56,6 +58,13 @@ final class NewClusterOptions {
               + " had left.")
   boolean endsLeases;
 
+  @Option(
+      names = "--ignore-clock",
+      description =
+          "Continue even if the clock is known to be wrong. Versions and fencing tokens can then"
+              + " repeat, if this data was restored before or is restored again.")
+  boolean ignoresClock;
+
   @Mixin FileOption file = new FileOption();
 
   @Spec(Spec.Target.MIXEE)
@@ -90,27 +99,25 @@ final class NewClusterOptions {
     return NewCluster.scratch(into);
   }
 
-  /** Creates the data directories, and prints the commands that start the servers. */
+  /**
+   * Creates the data directories, and prints the commands that start the servers.
+   *
+   * @throws IOException if the clock is known to be wrong, or the file system fails
+   */
   void create(Shell shell, SnapshotSource data, String cluster) throws IOException {
     List<Member> members = Members.parse(servers, "--servers");
+    checkClock(data.summary().version());
     SnapshotSource kept = endsLeases ? data.withoutLeases() : data;
-    NewCluster.Created created =
-        NewCluster.create(cluster, RatisMapping.peers(members), kept, into);
+    long epoch = NewCluster.create(cluster, RatisMapping.peers(members), kept, into);
     SnapshotSummary state = data.summary();
     shell.say(
         String.format(
             "cluster %s begins its epoch %s with the data up to term %s, index %s. Old sessions are"
                 + " invalid.",
-            cluster, created.epoch(), state.term(), state.index()));
+            cluster, epoch, state.term(), state.index()));
     if (endsLeases) {
       long deleted = state.keys() - kept.summary().keys();
       shell.say("All leases were ended, which deleted " + Count.of(deleted, "key") + ".");
-    }
-    if (!created.start().followsClock()) {
-      shell.note(
-          "warning: this machine's clock, or that of an earlier restore, is wrong. If this data was"
-              + " restored before or is restored again, versions and fencing tokens can repeat."
-              + " Check the clock, and run the command again if you corrected it");
     }
     printStart(shell, cluster, members);
     shell.note(
@@ -121,6 +128,17 @@ final class NewClusterOptions {
     shell.note(
         "if a host of the old cluster is to join the new one, move its old data elsewhere first."
             + " A server with data ignores --join, and can revive the old cluster");
+  }
+
+  private void checkClock(long dataVersion) throws IOException {
+    Instant now = Instant.now();
+    if (!ignoresClock && !RestoredVersion.after(dataVersion, now.toEpochMilli()).followsClock()) {
+      throw new IOException(
+          ("this machine's clock shows %s, which gives no version above the data's last one, %d."
+                  + " This clock or that of an earlier restore is wrong, so versions and fencing"
+                  + " tokens could repeat. Correct the clock; if it is right, add --ignore-clock")
+              .formatted(now, dataVersion));
+    }
   }
 
   private void printStart(Shell shell, String cluster, List<Member> members) {

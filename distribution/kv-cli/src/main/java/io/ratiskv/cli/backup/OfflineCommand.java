@@ -72,7 +72,7 @@ public final class OfflineCommand {
             + " much heap as the server. If a rocksdb server stopped while it imported a snapshot,"
             + " it can also need space for the data in java.io.tmpdir.",
         "For a continuous backup, replays each restorable range, and compares the result with every"
-            + " later full backup, byte for byte. One with a gap is not called whole, but exits with 0."
+            + " later full backup, byte for byte. A gap or a torn last record also gives exit code 7."
       })
   int verify(
       @Parameters(
@@ -141,14 +141,11 @@ public final class OfflineCommand {
     ExitCode worst = ExitCode.DONE;
     for (Path path : paths) {
       ExitCode code;
-      boolean isTorn = false;
       try {
         if (Files.isRegularFile(path)) {
           code = examineBackup(path, verifies, json);
         } else if (BackupDirectory.isAt(path)) {
-          ContinuousReport.Result result = ContinuousReport.examine(path, replay, json, shell);
-          code = result.code();
-          isTorn = result.isTorn();
+          code = ContinuousReport.examine(path, replay, json, shell);
         } else {
           code = examineDirectory(path, verifies, json);
         }
@@ -159,7 +156,7 @@ public final class OfflineCommand {
       } catch (OutOfMemoryError e) {
         throw OfflineReport.outOfMemory(path.toString(), e);
       }
-      if (verifies && !json && code == ExitCode.DONE && !isTorn) {
+      if (verifies && !json && code == ExitCode.DONE) {
         shell.note(path + " is intact: no corruption was found");
       }
       worst = code.compareTo(worst) > 0 ? code : worst;

@@ -116,7 +116,7 @@ public final class PastStates {
   private void readReplayed(Path directory, KeyRange keys, Shell shell, Entries entries)
       throws IOException {
     try (Replay replayed = replay(directory, replay.storage().scratch(), shell)) {
-      Replay.Stop stop = replayed.run(shell::note);
+      Replay.Stop stop = replayed.run();
       shell.note("stopped at " + stop);
       SnapshotWriter.Visitor visitor = withTtls(stop.view(), entries);
       try (KeyWalk walk = stop.view().values().walk(keys, false)) {

@@ -99,7 +99,7 @@ public final class RestoreCommand implements Callable<Integer> {
           file + " is a directory, but not one that 'kv backup --continuous' wrote");
     }
     try (Replay replay = past.replay(file, options.scratch(), shell)) {
-      Replay.Stop stop = replay.run(shell::note);
+      Replay.Stop stop = replay.run();
       shell.say("stopped at " + stop);
       options.create(shell, RestoreProgress.of(SnapshotSource.of(stop.view()), shell), cluster);
     }

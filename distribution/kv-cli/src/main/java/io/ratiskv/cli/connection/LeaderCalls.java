@@ -31,7 +31,7 @@ public final class LeaderCalls implements AutoCloseable {
   private static final Duration RETRY_DELAY = Duration.ofMillis(200);
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
-  /** How long a server may take to report its status to {@link #callFirst}, and keep its place. */
+  /** How long a server may take to report its status to {@link #callMostAdvanced}. */
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
   private final Collection<String> endpoints;
@@ -95,15 +95,20 @@ public final class LeaderCalls implements AutoCloseable {
   }
 
   /**
-   * Calls the endpoints {@linkplain EndpointOrder in order} until a call succeeds, whether or not
-   * they are the leader.
+   * Calls the server that has {@linkplain EndpointOrder applied the most}, whether or not it is the
+   * leader.
    *
    * @param notes receives the reason for each endpoint that is passed over
-   * @throws KvException the failure of the last endpoint
+   * @throws KvException the last failure
+   * @throws CommandException if the endpoints belong to two clusters
    */
-  public <R> R callFirst(BiFunction<KvAdmin, String, R> request, Consumer<String> notes) {
+  public <R> R callMostAdvanced(BiFunction<KvAdmin, String, R> request, Consumer<String> notes) {
     try (KvAdmin probe = KvAdmin.withTimeout(Collections.min(List.of(timeout, PATIENCE)), tls)) {
-      return new EndpointOrder(endpoints, probe::status, timeout.compareTo(PATIENCE) > 0)
+      return new EndpointOrder(
+              endpoints,
+              endpoint -> EndpointOrder.State.of(probe.status(endpoint)),
+              (endpoint, found) -> checkCluster(endpoint, found, false),
+              timeout.compareTo(PATIENCE) > 0)
           .call(endpoint -> request.apply(checked(admin), endpoint), notes);
     }
   }
@@ -221,7 +226,10 @@ public final class LeaderCalls implements AutoCloseable {
   }
 
   private void checkCluster(String endpoint, ServerStatus status, boolean isUnknown) {
-    ClusterIdentity found = new ClusterIdentity(status.cluster(), status.epoch());
+    checkCluster(endpoint, new ClusterIdentity(status.cluster(), status.epoch()), isUnknown);
+  }
+
+  private void checkCluster(String endpoint, ClusterIdentity found, boolean isUnknown) {
     if (clusterAt.isEmpty() && !found.matches(cluster)) {
       throw new CommandException(
           ExitCode.NOT_APPLIED,

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -29,9 +30,17 @@ final class BackupLock implements Closeable {
     this.file = directory.resolve(BackupDirectory.LOCK);
   }
 
-  /** Returns whether the locked file is still the one in the directory. */
+  /**
+   * Returns whether the locked file is still the one in the directory.
+   *
+   * @throws IOException if the file system cannot tell, as during a network outage
+   */
   boolean isHeld() throws IOException {
-    return channel != null && Files.exists(file) && Objects.equals(key, readKey());
+    try {
+      return channel != null && Objects.equals(key, readKey());
+    } catch (NoSuchFileException e) {
+      return false;
+    }
   }
 
   private @Nullable Object readKey() throws IOException {

@@ -189,7 +189,7 @@ final class CheckedFiles {
         || (newest == null ? -1 : newest.index()) != position.backupIndex()) {
       return false;
     }
-    return (last == null || last.state() != State.DAMAGED || position.endsInDamageOrTear())
+    return (last == null || last.state() != State.DAMAGED || position.endsInDamage())
         && reach(scanned, position.runStart() - 1) >= position.lastIndex();
   }
 }

@@ -60,18 +60,7 @@ public final class ContinuousBackup {
       Duration keep,
       Duration maxAge,
       Duration timeout,
-      String cluster) {
-    /** Creates the settings for a cluster with any name. */
-    public Options(
-        Path directory,
-        List<String> endpoints,
-        @Nullable Tls tls,
-        Duration keep,
-        Duration maxAge,
-        Duration timeout) {
-      this(directory, endpoints, tls, keep, maxAge, timeout, "");
-    }
-  }
+      String cluster) {}
 
   /** The work of one thread. */
   interface Task {
@@ -112,7 +101,7 @@ public final class ContinuousBackup {
    * outlasts outages of the cluster and a full disk.
    *
    * @throws CommandException if the directory is in use or belongs to another cluster or history,
-   *     or if the servers reject the backup from the start
+   *     if its lock file disappears, or if the servers reject the backup from the start
    * @throws IOException if the directory cannot be opened
    */
   public void run() throws IOException, InterruptedException {

@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
@@ -69,7 +68,7 @@ final class DirectoryWatch {
   /**
    * Checks the directory now. While it is unreadable, the copy claims nothing.
    *
-   * @throws CommandException if another backup has taken the directory's place
+   * @throws CommandException if the lock file is gone or was replaced
    */
   synchronized void check() {
     try {
@@ -92,7 +91,13 @@ final class DirectoryWatch {
 
   private void compare() throws IOException {
     if (!lock.isHeld()) {
-      lockAgain();
+      // Whatever is at this path now may be the disk below a volume.
+      copy.suspend();
+      throw new CommandException(
+          ExitCode.DATA_UNUSABLE,
+          directory.resolve(BackupDirectory.LOCK)
+              + " is gone or was replaced, so the directory was probably unmounted, moved or"
+              + " deleted. Mount it or put it back, and start the backup again");
     }
     LogCopy.Position position = copy.position();
     BackupDirectory now = files.scan(copy.epoch(), true);
@@ -107,19 +112,6 @@ final class DirectoryWatch {
         copy.gapFound("a lost file had entry " + lost);
         break;
       }
-    }
-  }
-
-  private void lockAgain() throws IOException {
-    copy.suspend();
-    lock.acquire();
-    OptionalLong epoch = BackupDirectory.list(directory).epoch();
-    if (epoch.isPresent() && !copy.admits(epoch.getAsLong())) {
-      // Every later check must fail too.
-      lock.close();
-      throw new CommandException(
-          ExitCode.DATA_UNUSABLE,
-          directory + " was replaced by the backup of another cluster: choose another directory");
     }
   }
 

@@ -46,6 +46,7 @@ final class FullBackups {
   private final Path partial;
   private Duration retryDelay = FIRST_RETRY_DELAY;
   private long listedNanos;
+  private boolean hasStoredRetention;
   private @Nullable Pending pending;
 
   FullBackups(
@@ -109,6 +110,9 @@ final class FullBackups {
       take();
       return;
     }
+    if (servers.isConfirmed() && !hasStoredRetention) {
+      storeRetention();
+    }
     Duration interval = Collections.min(List.of(LISTING_INTERVAL, options.maxAge().dividedBy(4)));
     if (!servers.isConfirmed()
         || (copy.isRestorable() && !clock.hasPassed(interval, listedNanos))) {
@@ -123,6 +127,8 @@ final class FullBackups {
       // The log must begin before the full backup ends.
       return;
     }
+    // Again, in case that has failed, or the file was deleted.
+    storeRetention();
     BackupDirectory directory = BackupDirectory.list(options.directory());
     // Both clocks must agree that a point is old: this machine's, and the leader's.
     Instant now = Collections.min(List.of(clock.now(), Instant.ofEpochMilli(copy.leaderMillis())));
@@ -131,6 +137,20 @@ final class FullBackups {
       take();
     } else {
       retryDelay = FIRST_RETRY_DELAY;
+    }
+  }
+
+  /** A failure must not prevent pruning, because that may be what frees a full disk. */
+  private void storeRetention() {
+    hasStoredRetention = true;
+    try {
+      Retention.store(options.directory(), options.keep());
+    } catch (IOException | UncheckedIOException e) {
+      if (!Thread.currentThread().isInterrupted()) {
+        notes.accept(
+            "warning: cannot record the retention in %s, and will keep trying. Until then, give --keep at every start: %s"
+                .formatted(options.directory(), e));
+      }
     }
   }
 

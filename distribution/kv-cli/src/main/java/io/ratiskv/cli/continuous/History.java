@@ -30,7 +30,6 @@ public final class History {
   private final BackupDirectory directory;
   private final KeyRange keys;
   private final Consumer<PastChange> listener;
-  private final Consumer<String> notes;
 
   /** The first position to report; null for the oldest. */
   private final @Nullable Limit since;
@@ -68,7 +67,6 @@ public final class History {
     this.directory = directory;
     this.keys = keys;
     this.listener = listener;
-    this.notes = notes;
     this.since = since == null ? null : HistoryBounds.since(directory, since, notes);
     if (until != null) {
       until.explain(notes);
@@ -122,7 +120,10 @@ public final class History {
         }
         if (replay.isAtEnd()) {
           Replay.Stop logEnd = new Replay.Stop(state.view(), state.millis());
-          replay.reportTear(logEnd, notes);
+          String tear = replay.tear();
+          if (tear != null) {
+            gaps.add(tear);
+          }
           return new Result(gaps, logEnd.toString());
         }
         gaps.add(String.valueOf(replay.interruption("").getMessage()));

@@ -78,10 +78,10 @@ public final class Inventory {
     return inventory;
   }
 
-  /** Returns the warning about a torn record, which ends the log after a state. */
-  public static String tearWarning(String tear, Bound reached) {
-    return ("warning: %s. Ignoring it, so the log ends at %s. Its writes are missing, even if the"
-            + " cluster has acknowledged them")
+  /** Describes the loss through a torn record, which ends the log after a state. */
+  public static String describeTear(String tear, Bound reached) {
+    return ("%s, so the log ends at %s. The cluster may have acknowledged the writes of that record."
+            + " If it still has them, a restarted backup copies them again")
         .formatted(tear, reached);
   }
 
@@ -116,8 +116,8 @@ public final class Inventory {
   }
 
   /**
-   * Describes the torn record that is ignored at the end of the log; null if there is none. It is
-   * no fault, because a power failure can leave it, but it may be damage to a synced record.
+   * Describes the torn record at the end of the log; null if there is none. A power failure can
+   * leave it, but so can damage to a synced record. It is not among the {@link #faults()}.
    */
   public @Nullable String tear() {
     return tear;

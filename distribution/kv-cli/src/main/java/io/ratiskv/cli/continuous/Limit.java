@@ -16,7 +16,7 @@ record Limit(long index, long version, String name) {
   /**
    * Locates a point; null stands for the end.
    *
-   * @throws PointException if it is a time that the log does not cover
+   * @throws PointException if it is a time that the log does not cover, or reaches twice
    */
   static Limit of(BackupDirectory directory, @Nullable Point point, Consumer<String> notes)
       throws IOException {
@@ -44,9 +44,7 @@ record Limit(long index, long version, String name) {
       throw PointException.of(problem, directory, directory.backups(), found.index(), null);
     }
     if (TimeSearch.returnsTo(directory, found.index(), point.number())) {
-      notes.accept(
-          "warning: a leader's clock went backwards, so the log reaches %s more than once. The first time is used; for a later one, find its version with 'kv history'"
-              .formatted(point));
+      throw PointException.ofRepeatedTime(point, directory, found.index());
     }
     return new Limit(found.index(), Long.MAX_VALUE, point.toString());
   }

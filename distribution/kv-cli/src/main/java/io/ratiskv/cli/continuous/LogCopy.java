@@ -63,9 +63,9 @@ final class LogCopy {
    * @param lastIndex the last entry of its log; -1 if there is none
    * @param backupIndex its newest full backup; -1 if there is none
    * @param runStart the entry from which the log must be complete, for this full backup or the next
-   * @param endsInDamageOrTear whether a corrupt or torn end of the log is already known
+   * @param endsInDamage whether a corrupt or torn end of the log is already known
    */
-  record Position(long lastIndex, long backupIndex, long runStart, boolean endsInDamageOrTear) {}
+  record Position(long lastIndex, long backupIndex, long runStart, boolean endsInDamage) {}
 
   /** Creates a suspended copy, which a {@link DirectoryWatch} resumes. */
   LogCopy(BackupDirectory directory, BackupClock clock, Consumer<String> warnings)
@@ -113,7 +113,7 @@ final class LogCopy {
         last == null ? -1 : last.index(),
         backupIndex,
         Math.max(runStart, backupIndex + 1),
-        writer.endsInDamage() || writer.endsInTear());
+        writer.endsInDamage());
   }
 
   synchronized void setReadable(boolean readable) {

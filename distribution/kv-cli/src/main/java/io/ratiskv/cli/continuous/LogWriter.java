@@ -36,7 +36,6 @@ final class LogWriter {
   private boolean continuesFile;
 
   private boolean endsInDamage;
-  private boolean endsInTear;
   private long fileBytes;
   private long fileStartNanos;
 
@@ -93,7 +92,7 @@ final class LogWriter {
       }
       String tear = reader.tear();
       if (tear != null) {
-        endsInTear = true;
+        endsInDamage = true;
         warnings.accept(tear + "; copying the entries from there on again");
       }
     } catch (DamagedLogException e) {
@@ -102,14 +101,12 @@ final class LogWriter {
     }
   }
 
-  /** Returns whether a replay to the end fails, until the next file supersedes a corrupt record. */
+  /**
+   * Returns whether a replay to the end fails, until the next file supersedes a corrupt or torn
+   * record.
+   */
   boolean endsInDamage() {
     return endsInDamage;
-  }
-
-  /** Returns whether the last file ends in a torn record, which a replay ignores. */
-  boolean endsInTear() {
-    return endsInTear;
   }
 
   /** Returns the last entry on disk that has data; null if there is none. */
@@ -199,7 +196,6 @@ final class LogWriter {
     file = path;
     continuesFile = true;
     endsInDamage = false;
-    endsInTear = false;
     fileBytes = Header.BYTES;
     fileStartNanos = clock.nanos();
     fileMillis = 0;

@@ -2,6 +2,7 @@ package io.ratiskv.cli.continuous;
 
 import io.ratiskv.cli.continuous.Inventory.Bound;
 import io.ratiskv.cli.continuous.Inventory.Range;
+import io.ratiskv.statemachine.core.SnapshotSummary;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,6 +61,24 @@ public final class PointException extends IOException {
                 + (points.size() == 1 ? "point is " : "points are ")
                 + String.join(" and ", points));
     return new PointException(String.join("; ", sentences));
+  }
+
+  /**
+   * Describes a time that the log reaches more than once.
+   *
+   * @param index the entry at which it does so first
+   */
+  static PointException ofRepeatedTime(Point time, BackupDirectory directory, long index)
+      throws IOException {
+    String since = "";
+    for (FullBackup backup : directory.backups()) {
+      SnapshotSummary header = backup.index() < index ? backup.header() : null;
+      since = header == null ? since : " --since " + (header.version() + 1);
+    }
+    return new PointException(
+        ("a leader's clock went backwards, so the log reaches %s more than once. Give a version"
+                + " instead: 'kv history %s%s' shows the version and the time of each change")
+            .formatted(time, directory.path(), since));
   }
 
   PointException withAdvice(String advice) {

@@ -31,11 +31,7 @@ final class Pruning {
   void before(Instant oldestPoint, BackupDirectory directory, long epoch) throws IOException {
     List<FullBackup> backups = directory.backups();
     corrupt.retainAll(backups);
-    int kept = 0;
-    // After a clock went backwards, a later backup can have an earlier time.
-    while (kept + 1 < backups.size() && !backups.get(kept + 1).time().isAfter(oldestPoint)) {
-      kept++;
-    }
+    int kept = countUnneeded(backups, oldestPoint);
     while (kept > 0 && !isIntact(backups.get(kept), epoch)) {
       kept--;
     }
@@ -59,6 +55,16 @@ final class Pruning {
                 aside.isEmpty() ? "" : ", and " + Count.of(aside.size(), "corrupt file"),
                 oldest.time(),
                 oldest.path().getFileName()));
+  }
+
+  /** Returns how many of the oldest backups no point from a time on needs, if all are intact. */
+  static int countUnneeded(List<FullBackup> backups, Instant oldestPoint) {
+    int count = 0;
+    // After a clock went backwards, a later backup can have an earlier time.
+    while (count + 1 < backups.size() && !backups.get(count + 1).time().isAfter(oldestPoint)) {
+      count++;
+    }
+    return count;
   }
 
   /** Verifies a backup, unless it is known to be corrupt. */

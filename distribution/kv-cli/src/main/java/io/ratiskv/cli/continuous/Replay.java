@@ -138,10 +138,10 @@ public final class Replay implements Closeable {
   /**
    * Replays up to the point. The operations of one batch are included together or not at all.
    *
-   * @param notes receives a warning if the log ends in a torn record
-   * @throws PointException if the log does not reach the point
+   * @throws PointException if the log does not reach the point. A log that ends in a torn record
+   *     does not reach its end
    */
-  public Stop run(Consumer<String> notes) throws IOException {
+  public Stop run() throws IOException {
     LastState last = new LastState();
     long firstVersion = version();
     while (!limit.isReachedBy(state.index(), version())) {
@@ -160,16 +160,13 @@ public final class Replay implements Closeable {
     if (stop.millis() == 0 && stop.view().summary().version() == firstVersion) {
       stop = new Stop(stop.view(), backupMillis());
     }
-    reportTear(stop, notes);
     return stop;
   }
 
-  /** Warns if the replay has ended because it met a torn record. */
-  void reportTear(Stop end, Consumer<String> notes) {
+  /** Describes the torn record at which {@link #next} has returned null; null if there is none. */
+  @Nullable String tear() {
     String tear = log.tear();
-    if (tear != null) {
-      notes.accept(Inventory.tearWarning(tear, end.bound()));
-    }
+    return tear == null ? null : Inventory.describeTear(tear, reached());
   }
 
   /**
@@ -246,8 +243,12 @@ public final class Replay implements Closeable {
 
   /** Throws a {@link PointException} if the log has ended before the limit. */
   private void checkComplete() throws IOException {
-    if (!limit.equals(Limit.END) || !isAtEnd()) {
+    if (!limit.equals(Limit.END)) {
       throw interruption("the log ends at entry " + state.index() + ", before " + limit.name());
+    }
+    if (!isAtEnd() || log.tear() != null) {
+      throw interruption("writes that the cluster has acknowledged may be missing")
+          .withAdvice("to accept the loss of all later writes, add --before " + (version() + 1));
     }
   }
 

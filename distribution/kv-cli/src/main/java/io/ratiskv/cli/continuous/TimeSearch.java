@@ -3,12 +3,12 @@ package io.ratiskv.cli.continuous;
 import io.ratiskv.cli.continuous.LogFile.LogRecord;
 import io.ratiskv.cli.continuous.LogFormat.Header;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the first entry whose time is not before a given one. Taking the first keeps later writes
- * out of a restore, even if a leader's clock went backwards. Normally reads two files, and the
+ * Finds the first entry whose time is not before a given one. Normally reads two files, and the
  * headers of those before them.
  */
 final class TimeSearch {
@@ -24,8 +24,11 @@ final class TimeSearch {
   /** What a search found. The index is {@link Long#MAX_VALUE} if it is beyond the end. */
   record Result(Outcome outcome, long index) {}
 
-  /** The clocks of two leaders may differ by this much without a warning. */
+  /** The clocks of two leaders may differ by this much before a time counts as repeated. */
   private static final long MAX_SKEW_MILLIS = 1000;
+
+  /** How far beyond a time every record is compared with it. This bounds the reading. */
+  private static final long READ_AHEAD_MILLIS = Duration.ofDays(1).toMillis();
 
   private final long millis;
   private long lastIndex = -1;
@@ -49,18 +52,19 @@ final class TimeSearch {
   }
 
   /**
-   * Returns whether an entry after {@code index} is clearly earlier than a time. Looks at the rest
-   * of that entry's file, at the newest file, and at the headers between them.
+   * Returns whether an entry after {@code index} is clearly earlier than a time. Looks at the
+   * following day of the log, at the newest file, and at the headers between them.
    */
   static boolean returnsTo(BackupDirectory directory, long index, long millis) throws IOException {
     long earlier = millis - MAX_SKEW_MILLIS;
     List<LogFile> files = directory.logsFrom(index);
     for (int i = 0; i < files.size(); i++) {
       try (LogFile.Reader reader = files.get(i).open()) {
-        if (i > 1 && isBefore(reader.header().previousMillis(), earlier)) {
+        long previous = reader.header().previousMillis();
+        if (i > 1 && isBefore(previous, earlier)) {
           return true;
         }
-        boolean isRead = i == 0 || i == files.size() - 1;
+        boolean isRead = i <= 1 || previous < millis + READ_AHEAD_MILLIS || i == files.size() - 1;
         for (LogRecord found = isRead ? reader.next() : null;
             found != null;
             found = reader.next()) {

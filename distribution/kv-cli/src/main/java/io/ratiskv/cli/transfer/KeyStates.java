@@ -38,14 +38,16 @@ final class KeyStates {
 
   private final KvClient kv;
   private final UndoPlan plan;
+  private final RecentChanges recent;
   private final State[] states;
   private final long[] versions;
   private final BitSet hasTtl = new BitSet();
   private boolean undoesAny;
 
-  KeyStates(KvClient kv, UndoPlan plan) {
+  KeyStates(KvClient kv, UndoPlan plan, RecentChanges recent) {
     this.kv = kv;
     this.plan = plan;
+    this.recent = recent;
     states = new State[plan.keys()];
     versions = new long[plan.keys()];
   }
@@ -67,7 +69,12 @@ final class KeyStates {
           of(key) == State.LEASED || (done.hasSkipped() && of(key) == State.CHANGED);
       states[key] = isUntouched || mayBeSkipped ? of(key) : State.HANDLED;
     }
-    undoesAny |= count(State.HANDLED) > 0;
+    int[] missing =
+        IntStream.range(0, plan.keys())
+            .filter(key -> isDamaged(key) && versions[key] == 0)
+            .toArray();
+    recent.writtenSince(plan, missing).forEach(key -> states[key] = State.CHANGED);
+    undoesAny = Arrays.stream(states).anyMatch(State::isUndone);
     return countChanged() == 0 && !done.hasSkipped();
   }
 

@@ -2,7 +2,7 @@ package io.ratiskv.cli.transfer;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-/** The key in which a large undo stores its {@link UndoPosition}. */
+/** The key in which an undo stores its {@link UndoPosition}. It stays after the undo. */
 final class ProgressKey {
   /** The condition and the operation that the progress key adds to a commit. */
   static final int PARTS = 2;

@@ -34,10 +34,10 @@ import picocli.CommandLine.Parameters;
       "Each key gets back the value and the TTL that it had before its first change in the file."
           + " Every write is conditional on the key's version. Keys with a lease are skipped.",
       "If any key has changed since, the command lists those keys, changes nothing and exits with"
-          + " 9. That includes a key that was put back to its earlier value. It cannot see a"
-          + " later change of only a TTL, or that a deleted key was created and deleted again.",
-      "A large undo is not atomic. It records its progress, so running it again with the same lines"
-          + " finishes it."
+          + " 9. That includes a key that was put back to its earlier value, and one that was created and"
+          + " deleted again within the servers' watch-history. It cannot see a later change of only a TTL.",
+      "A large undo is not atomic. Every undo records its progress, so running it again with the same"
+          + " lines finishes it, and restores no key twice."
     },
     footer = {
       "",
@@ -120,7 +120,8 @@ public final class UndoCommand implements Callable<Integer> {
     try (KvClient kv = client.builder(TIMEOUT).rejectClusterReset(true).build();
         UndoRecord record = new UndoRecord(shell, kv, plan, steps)) {
       checkEpoch(plan);
-      KeyStates states = new KeyStates(kv, plan);
+      KeyStates states =
+          new KeyStates(kv, plan, new RecentChanges(shell, kv, client.timeout(TIMEOUT)));
       try {
         return restore(plan, steps, states, record);
       } catch (KvException | UndoStoppedException | TemporaryFileException e) {
@@ -158,8 +159,6 @@ public final class UndoCommand implements Callable<Integer> {
     new UndoPass(client.timeout(TIMEOUT), plan, steps, states, record, progress, onChanged).run();
     report.namePartialTransactions("is restored");
     report.summarize("restored");
-    // Until the user knows that the undo is complete, another run must find the record.
-    record.remove();
     return ExitCode.DONE;
   }
 

@@ -74,6 +74,10 @@ final class UndoFile {
     return outcome instanceof Resolution.Applied;
   }
 
+  Path path() {
+    return path;
+  }
+
   boolean isEmpty() {
     return appliedBytes == 0;
   }
@@ -139,10 +143,10 @@ final class UndoFile {
         "cannot keep the record of this undo in " + path + ": " + cause);
   }
 
-  /** Unlocks the file, and deletes it if the undo is complete or the file is empty. */
-  void close(boolean isComplete) {
+  /** Unlocks the file, and deletes it if it is empty or the progress key has replaced it. */
+  void close(boolean isReplaced) {
     try (FileChannel opened = file) {
-      if (opened != null && opened.isOpen() && (isComplete || opened.size() == 0)) {
+      if (opened != null && opened.isOpen() && (isReplaced || opened.size() == 0)) {
         Files.delete(path);
       }
     } catch (IOException e) {

@@ -31,6 +31,7 @@ record UndoPass(
   /** Handles all keys. Throws the exception of a failed call. */
   void run() {
     restoreFrom(0, false);
+    record.finish();
   }
 
   /** An <i>early</i> sweep takes only the steps that free space, ahead of a rejected commit. */
@@ -73,7 +74,7 @@ record UndoPass(
 
   private boolean commit(int[] keys, UndoPosition after) {
     Duration scaled = commitTimeout(timeout, Arrays.stream(keys).map(plan::commitBytes).sum());
-    if (keys.length == 0 || record.commit(keys, after, scaled)) {
+    if (record.commit(keys, after, scaled)) {
       Arrays.stream(keys).forEach(key -> states.set(key, State.RESTORED));
       progress.accept(keys.length);
       return true;

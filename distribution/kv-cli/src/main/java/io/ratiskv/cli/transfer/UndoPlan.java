@@ -82,8 +82,8 @@ final class UndoPlan {
     forEachRun(
         byName,
         run -> {
-          // The progress key of a finished undo must not return.
-          if (run.get(run.size() - 1).valueBytes >= 0 || !ProgressKey.matches(run.get(0).name)) {
+          // The record of an earlier undo must stay as it is.
+          if (!ProgressKey.matches(run.get(0).name)) {
             firsts.add(run.get(0));
           }
         });
@@ -180,6 +180,11 @@ final class UndoPlan {
   long expectedVersion(int key) {
     long version = lastBytes(key) < 0 ? 0 : lasts[key].version;
     return lacksLine[key] ? NO_VERSION : version;
+  }
+
+  /** Returns the version of the last change. */
+  long lastVersion(int key) {
+    return lasts[key].version;
   }
 
   /** Returns whether the key existed before its first change. */

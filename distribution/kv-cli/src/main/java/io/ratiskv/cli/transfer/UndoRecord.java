@@ -17,7 +17,8 @@ import java.util.function.IntConsumer;
 
 /**
  * Commits the writes of an undo, each time with a progress key that records its position. If the
- * access rules or a full store reject that key, an {@link UndoFile} takes over. Not thread-safe.
+ * access rules or a full store reject that key, an {@link UndoFile} takes over. The record outlasts
+ * the undo, so that another run restores nothing again. Not thread-safe.
  */
 final class UndoRecord implements AutoCloseable {
   private final Shell shell;
@@ -63,12 +64,12 @@ final class UndoRecord implements AutoCloseable {
    * @throws UndoStoppedException if another run has advanced the record
    */
   boolean commit(int[] keys, UndoPosition after, Duration timeout) {
-    KvClient timed = kv.withTimeout(timeout);
-    boolean isOnly = position.keys() == 0 && file.isEmpty() && after.keys() == plan.keys();
     UndoPosition next = position.max(after);
+    if (keys.length == 0 && next.equals(position)) {
+      return true;
+    }
     int[] early = after.keys() == 0 ? keys : new int[0];
-    boolean isApplied =
-        isOnly ? timed.commit(transaction(keys)).applied() : send(timed, keys, next, early);
+    boolean isApplied = send(kv.withTimeout(timeout), keys, next, early);
     if (!isApplied && !isDenied && kv.get(key).version() != keyVersion) {
       throw new UndoStoppedException("another undo of these lines has taken over");
     }
@@ -121,16 +122,21 @@ final class UndoRecord implements AutoCloseable {
     return transaction;
   }
 
-  /** Deletes the record of a complete undo, or warns. */
-  void remove() {
-    try {
-      if (keyVersion != 0) {
-        kv.delete(key);
-      }
-      file.close(true);
-    } catch (KvException e) {
-      shell.note("warning: the undo is complete, but " + key + " may remain: " + e.getMessage());
+  /** Moves the record of a complete undo from its file to the store, if that now accepts it. */
+  void finish() {
+    if (file.isEmpty()) {
+      return;
     }
+    try {
+      if (!isDenied) {
+        kv.put(key, position.text());
+        file.close(true);
+        return;
+      }
+    } catch (KvException e) {
+      // The file is still complete.
+    }
+    shell.note("only " + file.path() + " records this undo, so do not run it again elsewhere");
   }
 
   @Override

@@ -18,7 +18,6 @@ final class UndoSteps {
 
   private static final int MAX_BYTES = Limits.MAX_BATCH_BYTES - Limits.MAX_KEY_BYTES;
 
-  private final int maxParts;
   private final int[] order;
 
   /** A disjoint-set forest of the keys. Each tree is a step. */
@@ -26,8 +25,6 @@ final class UndoSteps {
 
   UndoSteps(UndoPlan plan) {
     parents = IntStream.range(0, plan.keys()).toArray();
-    int allParts = Arrays.stream(parents).map(plan::commitParts).sum();
-    maxParts = allParts <= MAX_PARTS ? MAX_PARTS : MAX_PARTS - ProgressKey.PARTS;
     joinTransactions(plan);
     // An estimate: the lines do not show present TTLs, or which keys will expire or be skipped.
     int[] growth = new int[plan.keys()];
@@ -59,7 +56,7 @@ final class UndoSteps {
 
   /** Returns whether a commit can have this size, besides the record. Any one key fits. */
   boolean fits(long commitParts, long commitBytes) {
-    return commitParts <= maxParts && commitBytes <= MAX_BYTES;
+    return commitParts <= MAX_PARTS - ProgressKey.PARTS && commitBytes <= MAX_BYTES;
   }
 
   private void join(int one, int other, int[] parts, int[] bytes) {

@@ -7,6 +7,7 @@ import io.ratiskv.client.DeadlineExceededException;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.UnavailableException;
+import io.ratiskv.protocol.ClusterIdentity;
 import io.ratiskv.protocol.FreePorts;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,6 +25,39 @@ class EndpointOrderTest {
   private final List<String> notes = new ArrayList<>();
 
   private boolean callWaitsLonger = true;
+  private Map<String, Long> applied = Map.of();
+  private Set<String> ready = Set.of();
+
+  @Test
+  void theServerThatHasAppliedTheMostGetsTheCallEvenIfAnotherIsStillReady() {
+    applied = Map.of("a", 1L, "b", 11L, "c", 11L);
+    ready = Set.of("a");
+
+    call(Map.of(), Set.of("a", "b", "c"));
+
+    assertThat(called).containsExactly("b");
+  }
+
+  @Test
+  void aServerThatWasLeftBehindDoesNotReplaceOneThatFails() {
+    applied = Map.of("a", 1L, "b", 11L);
+
+    assertThatThrownBy(() -> call(Map.of("c", down), Set.of("a")))
+        .isInstanceOf(UnavailableException.class);
+
+    assertThat(called).containsExactly("b");
+    assertThat(notes).last().asString().contains("only 1 of 11", "--endpoints a");
+  }
+
+  @Test
+  void aReadyServerThatLagsReplacesOneThatFails() {
+    applied = Map.of("a", 9L, "b", 11L, "c", 10L);
+    ready = Set.of("a", "b", "c");
+
+    call(Map.of(), Set.of("a", "c"));
+
+    assertThat(called).containsExactly("b", "c");
+  }
 
   @Test
   void aHungServerDoesNotTakeTheTimeoutOfTheCall() {
@@ -83,7 +117,12 @@ class EndpointOrderTest {
               if (failedProbes.containsKey(endpoint)) {
                 throw failedProbes.get(endpoint);
               }
+              return new EndpointOrder.State(
+                  new ClusterIdentity("kv", 1),
+                  applied.getOrDefault(endpoint, 0L),
+                  ready.contains(endpoint));
             },
+            (endpoint, cluster) -> {},
             callWaitsLonger);
     var unused =
         order.call(

@@ -40,6 +40,7 @@ class LeaderCallsTest {
 
   private Server server;
   private volatile long statusDelayMillis;
+  private volatile long epoch;
 
   @BeforeEach
   void start() throws IOException {
@@ -122,8 +123,33 @@ class LeaderCallsTest {
     String other = "127.0.0.1:" + FreePorts.next();
 
     try (LeaderCalls calls = new LeaderCalls(List.of(slow, other), Duration.ofMinutes(1), null)) {
-      String called = calls.callFirst((admin, endpoint) -> endpoint, note -> {});
+      String called = calls.callMostAdvanced((admin, endpoint) -> endpoint, note -> {});
       assertThat(called).isEqualTo(slow);
+    }
+  }
+
+  @Test
+  void endpointsOfTwoEpochsGetNoCallAlthoughOneIsNoLeader() throws IOException {
+    Server former =
+        Grpc.newServerBuilderForPort(0, InsecureServerCredentials.create())
+            .addService(
+                new AdminGrpc.AdminImplBase() {
+                  @Override
+                  public void getStatus(
+                      GetStatusRequest request, StreamObserver<ServerStatus> out) {
+                    out.onNext(ServerStatus.newBuilder().setEpoch(7).build());
+                    out.onCompleted();
+                  }
+                })
+            .build()
+            .start();
+    epoch = 8;
+    List<String> both = List.of("127.0.0.1:" + former.getPort(), "127.0.0.1:" + server.getPort());
+    try (LeaderCalls calls = new LeaderCalls(both, Duration.ofMinutes(1), null)) {
+      assertThatThrownBy(() -> calls.callMostAdvanced((admin, endpoint) -> endpoint, note -> {}))
+          .hasMessageContaining("must belong to one cluster");
+    } finally {
+      former.shutdownNow();
     }
   }
 
@@ -146,6 +172,7 @@ class LeaderCallsTest {
       out.onNext(
           ServerStatus.newBuilder()
               .setRole(ServerStatus.Role.LEADER)
+              .setEpoch(epoch)
               .setStep("receiving a snapshot")
               .setStepDoneBytes(receivedBytes.decrementAndGet())
               .build());

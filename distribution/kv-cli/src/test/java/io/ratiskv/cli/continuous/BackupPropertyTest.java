@@ -99,6 +99,7 @@ class BackupPropertyTest {
             : backup.files().logs().stream().map(LogFile::path).toList();
     if (deletesAll) {
       DurableFiles.deleteTree(backup.directory);
+      backup.restart();
     } else if (!files.isEmpty()) {
       Path file = files.get(random.nextBoolean() ? files.size() - 1 : random.nextInt(files.size()));
       List<FileDamage> kinds = List.of(FileDamage.values());

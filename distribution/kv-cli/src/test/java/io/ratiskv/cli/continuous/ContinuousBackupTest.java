@@ -8,6 +8,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -40,6 +41,21 @@ class ContinuousBackupTest {
     assertThat(run.err()).contains("the last 30 days 1 minute;", "not to prod");
     assertThat(run.exitCode()).isEqualTo(7);
     assertThat(directory.toFile().list()).containsExactly(BackupDirectory.LOCK);
+  }
+
+  @Test
+  void aStartWithoutKeepStatesTheRememberedRetention(TestCluster cluster) throws IOException {
+    Retention.store(directory, Duration.ofDays(30));
+
+    Run run =
+        Run.kv(
+            "backup",
+            "--continuous",
+            directory.toString(),
+            "--cluster=prod",
+            "--endpoints=" + cluster.endpoints().get(0));
+
+    assertThat(run.err()).contains("the last 30 days;");
   }
 
   @Test

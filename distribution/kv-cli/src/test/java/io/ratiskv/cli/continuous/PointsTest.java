@@ -126,7 +126,7 @@ class PointsTest {
   }
 
   @Test
-  void aTimeThatALeadersClockShowedTwiceMeansTheFirst() throws IOException {
+  void aTimeThatALeadersClockShowedTwiceIsRejectedAndAVersionSelectsEither() throws IOException {
     cluster.write(put("a", "1"), put("a", "2"), put("a", "3"));
     cluster.wallMillis = Recording.START;
     cluster.fullBackup();
@@ -134,22 +134,36 @@ class PointsTest {
     cluster.fullBackup();
     cluster.write(put("a", "6"), put("a", "7"), put("a", "8"));
 
-    assertThat(cluster.export("--before", second(3))).isEqualTo("a=2");
+    assertThat(cluster.exportError("--before", second(3))).contains("more than once", "--since 1'");
+    assertThat(cluster.kv("history", "--since", second(3)).exitCode()).isEqualTo(7);
+    assertThat(cluster.kv("history", "--until", second(2).replace(".000", ".500")).exitCode())
+        .isEqualTo(7);
+    assertThat(cluster.export("--before", "3")).isEqualTo("a=2");
     assertThat(cluster.export("--before", second(4))).isEqualTo("a=7");
   }
 
   @Test
-  void aClockThatWasAheadAndReturnedCausesAWarning() throws IOException {
+  void aRepeatedTimeIsFoundInTheMiddleOfALaterFile() throws IOException {
+    cluster.write(put("a", "1"), put("a", "2"), put("a", "3"));
+    cluster.newFile();
+    cluster.wallMillis = Recording.START;
+    cluster.write(put("a", "4"), put("a", "5"), put("a", "6"), put("a", "7"), put("a", "8"));
+    cluster.newFile();
+    cluster.write(put("a", "9"));
+
+    assertThat(cluster.exportError("--before", second(3))).contains("more than once");
+  }
+
+  @Test
+  void aClockThatWasAheadAndReturnedMakesOnlyTheRepeatedTimesAmbiguous() throws IOException {
     cluster.write(put("a", "1"), put("a", "2"));
     cluster.wallMillis += 3_600_000;
     cluster.write(put("a", "3"));
     cluster.wallMillis -= 3_600_000;
     cluster.write(put("a", "4"), put("a", "5"), put("a", "6"));
 
-    assertThat(cluster.kv("export --backup", "--before", second(6)).err())
-        .contains("clock went backwards", "stopped at version 2");
-    assertThat(cluster.kv("export --backup", "--before", second(2)).err())
-        .doesNotContain("warning");
+    assertThat(cluster.exportError("--before", second(6))).contains("clock went backwards");
+    assertThat(cluster.export("--before", second(2))).isEqualTo("a=1");
   }
 
   @Test
@@ -201,7 +215,7 @@ class PointsTest {
         .containsPattern("restorable +version 0 .* to version 2 \\(" + second(2))
         .containsPattern("restorable +version 5 .* to version 6 \\(" + second(6));
     Run verified = cluster.kv("offline verify");
-    assertThat(verified.exitCode()).as(verified.err()).isZero();
+    assertThat(verified.exitCode()).as(verified.err()).isEqualTo(7);
     assertThat(verified.out()).contains("gap", "reproduced 1 full backup").doesNotContain("whole");
     assertThat(cluster.kv("offline inspect", "--json").out())
         .contains("\"last\":{\"index\":3,\"version\":2,\"time\":\"" + second(2));
@@ -226,7 +240,8 @@ class PointsTest {
     recordGap();
     Files.delete(BackupDirectory.list(directory).backups().get(1).path());
 
-    assertThat(cluster.exportError()).contains("gap after entry 3", "point is version 3 (");
+    assertThat(cluster.exportError())
+        .contains("gap after entry 3", "point is version 3 (", "add --before 3");
   }
 
   @Test
@@ -275,7 +290,7 @@ class PointsTest {
   }
 
   @Test
-  void aLastRecordWithoutSomeOfItsSectorsIsIgnoredUnlessAnotherRecordFollows() throws IOException {
+  void aLastRecordWithoutSomeOfItsSectorsIsTornUnlessAnotherRecordFollows() throws IOException {
     cluster.write(put("a", "1"));
     Path file = cluster.logFile(2);
     int start = (int) Files.size(file);
@@ -292,12 +307,12 @@ class PointsTest {
       Files.write(file, stored);
       assertThat(cluster.exportError()).as("subset %d", subset).contains(file + " is corrupt");
       Files.write(file, Arrays.copyOf(stored, end));
-      assertThat(cluster.export()).as("subset %d", subset).isEqualTo("a=1");
+      assertThat(cluster.exportError()).as("subset %d", subset).contains("is torn", "--before 2");
     }
   }
 
   @Test
-  void aLastRecordThatEndsInZerosIsIgnoredAndTheBackupContinuesFromThere() throws IOException {
+  void aLastRecordThatEndsInZerosIsTornAndTheBackupContinuesFromThere() throws IOException {
     cluster.write(put("a", "1"));
     Path file = cluster.logFile(2);
     int start = (int) Files.size(file);
@@ -305,7 +320,7 @@ class PointsTest {
     byte[] whole = Files.readAllBytes(file);
     for (int length = whole.length - 4; length >= start; length--) {
       Files.write(file, Arrays.copyOf(Arrays.copyOf(whole, length), 4096));
-      assertThat(cluster.export()).as("%d bytes", length).isEqualTo("a=1");
+      assertThat(cluster.exportError()).as("%d bytes", length).contains("is torn", "--before 2");
     }
 
     List<String> warnings = new ArrayList<>();
@@ -313,7 +328,7 @@ class PointsTest {
         LogWriter.resume(
             BackupDirectory.list(directory), Recording.EPOCH, BackupClock.SYSTEM, warnings::add);
     assertThat(resumed.last().index()).isEqualTo(2);
-    assertThat(resumed.endsInDamage()).isFalse();
+    assertThat(resumed.endsInDamage()).isTrue();
     resumed.append(Recording.EPOCH, cluster.log.subList(2, 3), cluster.state.version());
 
     assertThat(warnings).singleElement().asString().contains("is torn");

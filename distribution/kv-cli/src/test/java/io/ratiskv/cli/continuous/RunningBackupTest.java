@@ -214,11 +214,17 @@ class RunningBackupTest {
     backup.assertIsCurrent();
     assertThat(backup.request.getGapAgeMillis()).isPositive();
     Run verified = verify();
-    assertThat(verified.exitCode()).isZero();
+    assertThat(verified.exitCode()).isEqualTo(7);
+    assertThat(verified.err())
+        .contains("error: the log has a gap after version 54")
+        .doesNotContain("intact");
     assertThat(verified.out())
         .contains("with 1 gap", "after version 54", "before version 57")
         .doesNotContain("whole");
     assertThat(verify("--json").out()).contains("\"gaps\":[{\"after\":");
+
+    backup.runDays(5);
+    assertThat(verify().exitCode()).isZero();
   }
 
   @Test
@@ -298,19 +304,69 @@ class RunningBackupTest {
     assertThat(Path.of(newest + ".corrupt")).doesNotExist();
   }
 
-  @Test
-  void aDirectoryThatIsMovedIsStartedAndLockedAgain() throws Exception {
-    Files.move(backup.directory, folder.resolve("moved"));
-    cluster.write(1);
-    backup.run(5);
+  @ParameterizedTest
+  @CsvSource({"true, 0", "true, 1", "false, 1"})
+  void aBackupWhoseDirectoryIsUnmountedOrMovedStopsAndWritesNothingInItsPlace(
+      boolean hasMountPoint, int writes) throws Exception {
+    Path moved = Files.move(backup.directory, folder.resolve("moved"));
+    if (hasMountPoint) {
+      Files.createDirectory(backup.directory);
+    }
+    cluster.write(writes);
 
+    assertThatThrownBy(() -> backup.run(15))
+        .isInstanceOf(CommandException.class)
+        .hasMessageContaining("unmounted");
+    assertThat(backup.directory.toFile().list()).isNullOrEmpty();
+
+    Files.move(moved, backup.directory, StandardCopyOption.REPLACE_EXISTING);
+    backup.restart();
+    backup.run(2);
     backup.assertIsCurrent();
-    assertThat(backup.request.getGapAgeMillis()).isPositive();
-    assertThatThrownBy(new BackupLock(backup.directory)::acquire).hasMessageContaining("in use");
+  }
+
+  private Duration rememberedRetention() throws IOException {
+    return Retention.of(backup.directory, cluster.now());
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 30})
+  void theDirectoryRemembersANewRetentionOnceAServerHasConfirmedTheCluster(int days)
+      throws Exception {
+    backup.keep = Duration.ofDays(days);
+    backup.down.addAll(SimulatedBackup.SERVERS);
+    backup.restart();
+    backup.run(2);
+    assertThat(rememberedRetention()).isEqualTo(SimulatedBackup.KEEP);
+
+    backup.down.clear();
+    backup.run(2);
+    assertThat(rememberedRetention()).hasDays(days);
   }
 
   @Test
-  void nothingIsClaimedWhileTheDirectoryCannotBeCreated() throws Exception {
+  void theLongerRetentionCountsAfterAnInterruptedChange() throws Exception {
+    Files.createFile(backup.directory.resolve("keep-1000ms"));
+
+    assertThat(rememberedRetention()).isEqualTo(SimulatedBackup.KEEP);
+  }
+
+  @Test
+  void aDirectoryWithoutARetentionGetsTheDefaultOnlyIfThatDeletesNothing() throws Exception {
+    Files.delete(backup.directory.resolve("keep-" + SimulatedBackup.KEEP.toMillis() + "ms"));
+    assertThat(rememberedRetention()).hasDays(7);
+
+    cluster.advance(Duration.ofDays(7));
+    assertThatThrownBy(this::rememberedRetention)
+        .isInstanceOf(CommandException.class)
+        .hasMessageContaining("--keep 10d");
+
+    backup.run(2);
+    assertThat(rememberedRetention()).isEqualTo(SimulatedBackup.KEEP);
+  }
+
+  @Test
+  void nothingIsClaimedWhileTheDirectoryIsUnreadable() throws Exception {
     Path moved = Files.move(backup.directory, folder.resolve("moved"));
     Files.createFile(backup.directory);
     cluster.write(20);
@@ -330,9 +386,10 @@ class RunningBackupTest {
         BackupDirectory.newBackup(backup.directory, SimulatedCluster.BASE + 2, cluster.now())
             .path();
     new SimulatedCluster(7).backUp(foreign);
+    Files.createFile(backup.directory.resolve(BackupDirectory.LOCK));
     cluster.write(1);
 
-    assertThatThrownBy(() -> backup.run(15)).hasMessageContaining("another cluster");
+    assertThatThrownBy(() -> backup.run(15)).hasMessageContaining("was replaced");
     assertThat(foreign).exists();
     assertThat(backup.files().logs()).isEmpty();
   }

@@ -37,6 +37,9 @@ final class SimulatedBackup implements AutoCloseable {
   /** The servers that do not respond. */
   final Set<String> down = new HashSet<>();
 
+  /** The retention of the next start. */
+  Duration keep = KEEP;
+
   FullBackups.Download download = cluster::backUp;
 
   /** The last request that a server has received. */
@@ -65,7 +68,7 @@ final class SimulatedBackup implements AutoCloseable {
         new LogSource.Shared(this::connect, copy, new Turn(), cluster, SERVERS, notes::add);
     var options =
         new ContinuousBackup.Options(
-            directory, SERVERS, null, KEEP, Duration.ofDays(1), Duration.ofMinutes(10));
+            directory, SERVERS, null, keep, Duration.ofDays(1), Duration.ofMinutes(10), "");
     dueNanos.put(watch::step, 0L);
     for (String server : SERVERS) {
       LogSource source = new LogSource(server, shared);
@@ -138,7 +141,7 @@ final class SimulatedBackup implements AutoCloseable {
     Map<String, String> keys = new TreeMap<>();
     var memory = new ReplayState.Storage(Long.MAX_VALUE, directory);
     try (Replay replay = Replay.before(files(), before, memory, note -> {});
-        KeyWalk walk = replay.run(note -> {}).view().values().walk(KeyRange.ALL, false)) {
+        KeyWalk walk = replay.run().view().values().walk(KeyRange.ALL, false)) {
       while (walk.next()) {
         keys.put(
             new String(walk.key().array(), UTF_8), new String(walk.value().toByteArray(), UTF_8));

@@ -14,9 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * The tools say so if they ignore the last record of a backup, which has the second of two puts.
- */
+/** The last record of a backup, which has the second of two puts, is torn or cut short. */
 class TornBackupTest {
   @TempDir Path directory;
   @TempDir Path restored;
@@ -42,16 +40,20 @@ class TornBackupTest {
   }
 
   @Test
-  void everyToolWarnsOnceOfMissingSectorsAndNamesThePointThatItReached() throws IOException {
+  void missingSectorsFailEveryToolButInspect() throws IOException {
     Files.write(file, Arrays.copyOf(cutShort, 4096));
 
     for (Run run : runAllTools()) {
-      assertThat(run.exitCode()).as(run.err()).isZero();
+      assertThat(run.exitCode()).as(run.err()).isEqualTo(7);
       assertThat(run.err())
           .containsOnlyOnce("is torn")
-          .contains("warning: " + file, "the log ends at version 1 (2026-05-04T12:00:01");
+          .contains(file.toString(), "2026-05-04T12:00:01");
       assertThat(run.out() + run.err()).doesNotContain("whole", "intact");
     }
+    assertThat(restored).isEmptyDirectory();
+    Run inspected = cluster.kv("offline inspect");
+    assertThat(inspected.exitCode()).isZero();
+    assertThat(inspected.err()).contains("warning: " + file, "the log ends at version 1 (");
   }
 
   @Test
@@ -66,8 +68,9 @@ class TornBackupTest {
   }
 
   @Test
-  void aPointBeforeTheTornRecordNeedsNoWarning() throws IOException {
+  void theErrorNamesThePointThatAcceptsTheLoss() throws IOException {
     Files.write(file, Arrays.copyOf(cutShort, 4096));
+    assertThat(cluster.exportError()).contains("add --before 2");
 
     Run run = cluster.kv("export --backup", "--before", "2");
 
@@ -87,7 +90,6 @@ class TornBackupTest {
     return List.of(
         cluster.kv("offline verify"),
         cluster.kv("offline verify", "--json"),
-        cluster.kv("offline inspect"),
         cluster.kv("export --backup"),
         cluster.kv("history"),
         cluster.kv("restore", "--into=" + restored.resolve("new"), "--servers=n1=127.0.0.1:7001"));

@@ -122,6 +122,7 @@ final class Damage implements AutoCloseable {
 
   void reset() {
     kv.deleteRange(KeyRange.all());
+    localRecords().forEach(file -> assertThat(file.toFile().delete()).isTrue());
     lines.clear();
   }
 
@@ -180,9 +181,21 @@ final class Damage implements AutoCloseable {
     return version;
   }
 
+  /** Returns all keys but the {@link #records}. */
   Map<String, String> contents() {
+    Map<String, String> all = scan(KeyRange.all());
+    all.keySet().removeIf(key -> ProgressKey.matches(key.getBytes(UTF_8)));
+    return all;
+  }
+
+  /** Returns the progress keys. */
+  Map<String, String> records() {
+    return scan(KeyRange.prefix(ProgressKey.of("")));
+  }
+
+  private Map<String, String> scan(KeyRange range) {
     Map<String, String> all = new TreeMap<>();
-    try (var entries = kv.scan(KeyRange.all())) {
+    try (var entries = kv.scan(range)) {
       entries.forEach(entry -> all.put(entry.keyAsString(), entry.valueAsString()));
     }
     return all;
@@ -208,7 +221,8 @@ final class Damage implements AutoCloseable {
       Shell shell = new Shell(System.in, System.out, System.err, environment, false, false, "kv");
       UndoPlan plan = new UndoPlan(file, values, new Progress(shell, keys -> ""));
       UndoSteps steps = new UndoSteps(plan);
-      KeyStates states = new KeyStates(caller, plan);
+      KeyStates states =
+          new KeyStates(caller, plan, new RecentChanges(shell, caller, Duration.ofSeconds(30)));
       try (UndoRecord record = new UndoRecord(shell, caller, plan, steps)) {
         boolean isUnchanged = states.check(steps, record, keys -> {});
         stopUnless((skipsChanged || isUnchanged) && continues.test(0));
@@ -222,7 +236,6 @@ final class Damage implements AutoCloseable {
                 keys -> stopUnless(keys == 0 || continues.test(++commits[0])),
                 key -> stopUnless(skipsChanged))
             .run();
-        record.remove();
       }
       return true;
     } catch (CancellationException e) {

@@ -51,7 +51,10 @@ class UndoFileTest {
     Run run = damage.undo();
     assertThat(run.exitCode()).as(run.err()).isZero();
     assertThat(damage.contents()).isEqualTo(keys("jobs/", job, 1000, "job"));
-    assertThat(damage.localRecords()).isEmpty();
+
+    damage.consumeJobs();
+    assertThat(damage.undo().out()).endsWith("1000 handled by an earlier run\n");
+    assertThat(damage.contents()).isEmpty();
   }
 
   @Test
@@ -71,7 +74,12 @@ class UndoFileTest {
 
   @Test
   void aCommitThatWasNeverSentIsRepeated() throws IOException {
-    crashInSecondCommit(id -> new RequestId(id.epoch(), id.session(), id.sequence() + 1, 0));
+    damage.interruptUndo(1);
+    Path file = damage.localRecords().get(0);
+    String first = Files.readString(file);
+    RequestId id = RequestId.parse(first.substring(first.lastIndexOf(',') + 1).strip());
+    RequestId next = new RequestId(id.epoch(), id.session(), id.sequence() + 1, 0);
+    Files.writeString(file, first + "0000000680 0," + next);
 
     assertFinishesFrom(340);
   }
@@ -95,6 +103,5 @@ class UndoFileTest {
     assertThat(refused.err()).contains("is lost", "--skip-changed");
     assertThat(damage.undo("--skip-changed").out()).endsWith("340 changed since\n");
     assertThat(damage.contents()).isEqualTo(JOBS);
-    assertThat(damage.localRecords()).isEmpty();
   }
 }

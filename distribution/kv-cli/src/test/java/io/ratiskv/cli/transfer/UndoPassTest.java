@@ -3,6 +3,7 @@ package io.ratiskv.cli.transfer;
 import static io.ratiskv.cli.transfer.Damage.NONE;
 import static io.ratiskv.cli.transfer.Damage.keys;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.cli.Run;
 import io.ratiskv.client.Expiry;
@@ -122,10 +123,40 @@ class UndoPassTest {
   }
 
   @Test
-  void anUndoThatAnotherOneOvertakesCompletes() throws IOException {
+  void anUndoThatAnotherOneOvertakesStops() {
     badTransfer();
 
-    assertThat(undoWithRace(false, 0, () -> damage.undo())).isTrue();
+    assertThatThrownBy(() -> undoWithRace(false, 0, () -> damage.undo()))
+        .hasMessageContaining("another undo");
+    assertThat(damage.contents()).isEqualTo(Map.of("anna", "100", "ben", "100"));
+  }
+
+  @Test
+  void aDeletedKeyThatWasCreatedAndDeletedAgainCountsAsChanged() {
+    damage.good(Map.of("a/1", "40", "b/2", "50"));
+    damage.bad(Map.of("a/1", NONE));
+    damage.good(Map.of("a/1", "41"));
+    damage.good(Map.of("a/1", NONE, "b/2", "51"));
+    damage.bad(Map.of("b/2", NONE));
+
+    assertRefused("a/1  (created and deleted again)");
+
+    assertThat(damage.undo("--skip-changed").exitCode()).isZero();
+    assertThat(damage.contents()).isEqualTo(Map.of("b/2", "51"));
+  }
+
+  @Test
+  void deletedKeysAreRestoredWithAWarningOnceTheHistoryHasDroppedTheirDeletion() {
+    damage.good(Map.of("a/1", "40"));
+    damage.bad(Map.of("a/1", NONE));
+    for (int i = 0; i < 10; i++) {
+      damage.good(Map.of("a/1/large", "x".repeat(1 << 19)));
+    }
+
+    Run run = damage.undo();
+
+    assertThat(run.out()).isEqualTo("1 key restored\n");
+    assertThat(run.err()).contains("cannot rule out", "watch-history");
   }
 
   @Test
@@ -235,11 +266,11 @@ class UndoPassTest {
   @Test
   void theLargestStepOfKeysWithTtlsFitsInOneCommit() throws IOException {
     Transaction fill = new Transaction();
-    keys("k".repeat(996), 0, 256, "v".repeat(256))
+    keys("k".repeat(996), 0, 255, "v".repeat(256))
         .forEach((key, value) -> fill.put(key, value, Expiry.after(Duration.ofDays(9999))));
     damage.kv.commit(fill);
     Map<String, String> before = damage.contents();
-    damage.bad(keys("k".repeat(996), 0, 256, "bad"));
+    damage.bad(keys("k".repeat(996), 0, 255, "bad"));
 
     assertThat(damage.undoWhile(false, commits -> commits <= 1)).isTrue();
 

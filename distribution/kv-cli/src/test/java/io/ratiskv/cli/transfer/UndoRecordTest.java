@@ -23,6 +23,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Interrupts and resumes the undo of a thousand deleted jobs, which has 340 in each commit. */
 @Slow
@@ -45,7 +47,7 @@ class UndoRecordTest {
   }
 
   private static String progressKey() {
-    return damage.contents().keySet().stream()
+    return damage.records().keySet().stream()
         .filter(key -> key.matches("ratiskv/undo/[0-9a-f]{16}"))
         .findAny()
         .orElseThrow();
@@ -83,17 +85,57 @@ class UndoRecordTest {
     damage.consumeJobs();
 
     assertThat(damage.undo("--dry-run").out()).startsWith("0 keys would be restored");
-    assertThat(damage.contents()).isEqualTo(Map.of(progressKey(), "0000001000 0"));
+    assertThat(damage.records()).isEqualTo(Map.of(progressKey(), "0000001000 0"));
     assertThat(damage.undo().exitCode()).isZero();
     assertThat(damage.contents()).isEmpty();
   }
 
-  @Test
-  void anUndoOfOneCommitHasNoRecord() throws IOException {
-    damage.lines.subList(340, 1000).clear();
-    damage.interruptUndo(1);
+  @ParameterizedTest
+  @ValueSource(ints = {1, 1000})
+  void aSecondRunOfACompleteUndoRevivesNothing(int jobs) {
+    damage.lines.subList(jobs, 1000).clear();
+    assertThat(damage.undo().exitCode()).isZero();
+    damage.consumeJobs();
 
-    assertThat(damage.contents()).isEqualTo(keys("jobs/", 0, 340, "job"));
+    Run again = damage.undo();
+
+    assertThat(again.exitCode()).isZero();
+    assertThat(again.out()).isEqualTo("0 keys restored, " + jobs + " handled by an earlier run\n");
+    assertThat(damage.contents()).isEmpty();
+    assertThat(damage.records()).hasSize(1);
+  }
+
+  @Test
+  void anUndoThatHadNothingToWriteIsRecordedToo() {
+    damage.good(JOBS);
+    assertThat(damage.undo().out()).endsWith("1000 already as before\n");
+    damage.consumeJobs();
+
+    assertThat(damage.undo().out()).endsWith("1000 handled by an earlier run\n");
+    assertThat(damage.contents()).isEmpty();
+  }
+
+  @Test
+  void aSecondRunRevivesNothingAfterAnUndoInAFullStore() {
+    damage.reset();
+    damage.good(Map.of("jobs/1", "job"));
+    fillStore();
+    damage.bad(Map.of("jobs/1", NONE));
+    assertThat(damage.undo().out()).isEqualTo("1 key restored\n");
+    damage.consumeJobs();
+
+    assertThat(damage.undo().out()).endsWith("1 handled by an earlier run\n");
+    assertThat(damage.kv.get("jobs/1").found()).isFalse();
+  }
+
+  @Test
+  void otherLinesForTheSameDamageReviveNothingEither() {
+    assertThat(damage.undo().exitCode()).isZero();
+    damage.consumeJobs();
+    damage.lines.remove(0);
+
+    assertThat(damage.undo().exitCode()).isEqualTo(9);
+    assertThat(damage.contents()).isEmpty();
   }
 
   @Test
@@ -161,6 +203,8 @@ class UndoRecordTest {
       assertThat(damage.undo().out()).endsWith("1000 handled by an earlier run\n");
       damage.kv.deleteRange(KeyRange.prefix("other/"));
       assertThat(damage.contents()).isEqualTo(JOBS);
+      assertThat(damage.undo().exitCode()).isZero();
+      assertThat(damage.records()).hasSize(1);
       assertThat(damage.localRecords()).isEmpty();
     }
   }
