@@ -53,7 +53,9 @@ import picocli.CommandLine.Model.OptionSpec;
           + " quoted multi-line values, and comments after '# '. JSON without spaces needs no"
           + " quotes.",
       "The shell's options apply to all commands. If standard input is not a terminal, its lines"
-          + " are run as a script, and the exit code is that of the last line that failed."
+          + " are run as a script, which stops at its first error and exits with that error's code."
+          + " A missing key and a failed condition are not errors: the script continues,"
+          + " and exits with the code of the last such line, 1 or 9."
     },
     footer = {"", "Examples:", "  kv shell", "  kv shell < commands.txt"})
 final class InteractiveCommand extends DataCommand {
@@ -127,37 +129,50 @@ final class InteractiveCommand extends DataCommand {
     }
   }
 
-  /** Runs each command in the input, and returns the exit code of the last one that failed. */
+  /**
+   * Runs the commands in the input up to the first error, because later ones may depend on it.
+   * Returns the last exit code other than 0, if there is one.
+   */
   private int run(Shell inner, Reader input) {
     int exitCode = ExitCode.DONE.number();
     WordReader reader = new WordReader(input);
     try {
-      while (true) {
-        List<String> words;
-        try {
-          words = reader.next();
-        } catch (WordReader.AmbiguousLineException e) {
-          shell.note("error: " + e.getMessage());
-          exitCode = ExitCode.USAGE.number();
-          continue;
-        }
-        if (words == null) {
-          return exitCode;
-        }
+      for (List<String> words = reader.next(); words != null; words = reader.next()) {
         if (END.contains(words.get(0))) {
           isFinished = true;
-          return exitCode;
+          break;
         }
         if (words.get(0).equals("kv")) {
           words.remove(0); // Allows pasting commands from the manual.
         }
         int code = Kv.run(inner, clients, words.toArray(String[]::new));
-        exitCode = code == ExitCode.DONE.number() ? exitCode : code;
+        if (code != ExitCode.DONE.number()) {
+          if (!isResult(code, words)) {
+            return stop(reader, code);
+          }
+          exitCode = code;
+        }
       }
+      return exitCode;
     } catch (IOException e) {
       shell.note("error: " + e.getMessage());
-      return ExitCode.USAGE.number();
+      return stop(reader, ExitCode.USAGE.number());
     }
+  }
+
+  /**
+   * Returns whether a key was missing or a condition failed. For lock, 1 is its child's failure.
+   */
+  private static boolean isResult(int exitCode, List<String> command) {
+    return exitCode == ExitCode.CONDITION_FAILED.number()
+        || (exitCode == ExitCode.NOT_FOUND.number() && !command.get(0).equals("lock"));
+  }
+
+  private int stop(WordReader script, int exitCode) {
+    if (!shell.inputIsTerminal()) {
+      shell.note("the script stopped at line " + script.commandLine() + "; no later line was run");
+    }
+    return exitCode;
   }
 
   /** Completes command and option names, or keys if the command has no subcommands. */

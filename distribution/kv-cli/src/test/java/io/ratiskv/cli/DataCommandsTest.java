@@ -156,12 +156,27 @@ class DataCommandsTest {
   }
 
   @Test
-  void deleteWarnsOfAnEmptyStartButNotOfAnOmittedOne() {
+  void deleteRejectsAnEmptyStartButNotAnOmittedOne() {
     kv("put", "k", "x");
-    Result result = kv("delete", "--from", "", "--to", "x");
-    assertThat(result.out()).isEqualTo("1 key deleted\n");
-    assertThat(result.err()).startsWith("warning: --from is empty");
-    assertThat(kv("delete", "--to", "x")).isEqualTo(new Result(0, "0 keys deleted\n", ""));
+    assertThat(kv("delete", "--from", "", "--to", "x").exitCode()).isEqualTo(2);
+    assertThat(kv("delete", "--to", "x")).isEqualTo(new Result(0, "1 key deleted\n", ""));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"-", "--", "-h", "--help", "-v", "--all", "--timeout=1ms", "@file"})
+  void everyWordAfterTwoHyphensIsData(String word) {
+    assertThat(kv("put", "--", word, word).exitCode()).isZero();
+    assertThat(kv("append", "--", word, word).exitCode()).isZero();
+    assertThat(kv("txn", "--", "append", word, word).exitCode()).isZero();
+    assertThat(kv("get", "--", word).out()).isEqualTo(word.repeat(3));
+    assertThat(kv("delete", "--", word)).isEqualTo(new Result(0, "", ""));
+  }
+
+  @Test
+  void anOptionMayFollowAKeyWhoseValueIsOnStandardInput() {
+    assertThat(Run.kv(environment, new byte[] {'x'}, "put", "k", "-v").out()).startsWith("1 byte");
+    assertThat(Run.kv(environment, new byte[] {'y'}, "append", "k", "-").exitCode()).isZero();
+    assertThat(kv("get", "k").out()).isEqualTo("xy");
   }
 
   @Test
@@ -180,7 +195,7 @@ class DataCommandsTest {
   @Test
   void deleteRejectsAnEmptyPrefix() {
     kv("put", "k", "x");
-    assertThat(kv("delete", "--prefix", "").exitCode()).isEqualTo(3);
+    assertThat(kv("delete", "--prefix", "").exitCode()).isEqualTo(2);
     assertThat(kv("get", "k").out()).isEqualTo("x");
   }
 

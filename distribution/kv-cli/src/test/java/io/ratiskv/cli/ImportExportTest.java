@@ -172,22 +172,24 @@ class ImportExportTest {
   }
 
   @Test
-  void paddedCellsAndEtcdLeasesProduceWarnings() {
-    assertThat(importText("key, value\na, 1").err()).contains("1 key had a space");
-    assertThat(importText("{\"kvs\":[{\"key\":\"YQ==\",\"value\":\"MQ==\",\"lease\":7587}]}").err())
-        .contains("1 key had an etcd lease");
+  void quotesAreDataOrQuotingAsTheOptionSays() {
+    byte[] file = "a\t\"PAID\"\nb\t\"\nc\t\"\n".getBytes(UTF_8);
+    kv(file, "import", "--quoting", "-");
+    assertThat(contents()).isEqualTo("a=PAID b=\nc\t");
+    kv(file, "import", "--no-quoting", "-");
+    assertThat(contents()).isEqualTo("a=\"PAID\" b=\" c=\"");
+    deleteAll();
+    kv(
+        "\"\t\"Hi,\" he said\n\uFEFF\uD83D\uDC00\t\uD83D\uDC00\n".getBytes(UTF_8),
+        "import",
+        "--no-quoting",
+        "-");
+    assertThat(contents()).isEqualTo("\"=\"Hi,\" he said \uD83D\uDC00=\uD83D\uDC00");
   }
 
   static List<Arguments> surprisingFiles() {
-    String header = "line 1: the row looks like a header or a title";
     return List.of(
-        arguments("Name,Value\na,1\n", header),
-        arguments("Value,Name\n1,a\n", header),
-        arguments("Settings for March,\n,\na,1\n", header),
-        arguments("Exported,2031-03-01\n\na,x\nb,y\nc,z\n", header),
-        arguments("Fruit,Price\na,1\nb,2.5\nc,3\n", header),
-        arguments("key,value\na,1\nName,Value\nb,2\n", "line 3: the row looks like a header"),
-        arguments("a,1\t# one\nb,2\t# two\n", "line 1: both a tab and ',' split the rows"),
+        arguments("key, value\na, 1", "1 key had a space"),
         arguments("a,1\nb,2\t\nc\u00a0,3\n", "2 keys had a space, a tab or an invisible character"),
         arguments("b,1\na,2\nb,3\n", "1 key occurred before in the file; the last row wins"),
         arguments("", "standard input is empty"));
@@ -195,7 +197,7 @@ class ImportExportTest {
 
   @ParameterizedTest(name = "{index}: {1}")
   @MethodSource("surprisingFiles")
-  void aFileThatMayBeMisreadIsImportedWithAWarning(String file, String warning) {
+  void paddingRepeatedKeysAndAnEmptyFileProduceOnlyWarnings(String file, String warning) {
     Run run = importText(file);
     assertThat(run.exitCode()).isZero();
     assertThat(run.err()).contains("warning: " + warning);
@@ -211,10 +213,12 @@ class ImportExportTest {
   }
 
   @Test
-  void aFirstColumnNamedValueIsUsedAsTheKeyWithAWarningIfNoColumnIsNamedKey() {
-    Run run = kv("value,label\nde,Germany\n".getBytes(UTF_8), "import", "--header", "-");
+  void aFirstColumnNamedValueIsUsedAsTheKeyOnlyWithForce() {
+    byte[] file = "value,label\nde,Germany\n".getBytes(UTF_8);
+    assertThat(kv(file, "import", "--header", "-").err()).contains("first column", "--force");
+    assertThat(contents()).isEmpty();
+    kv(file, "import", "--header", "--force", "-");
     assertThat(contents()).isEqualTo("de=Germany");
-    assertThat(run.err()).contains("warning: line 1: the keys are taken from the first column");
   }
 
   @Test
@@ -239,6 +243,9 @@ class ImportExportTest {
 
   static List<Arguments> lossyFiles() {
     return List.of(
+        arguments("{\"kvs\":[{\"key\":\"YQ==\",\"value\":\"MQ==\",\"lease\":7587}]}", "etcd lease"),
+        arguments("[{\"key\":\"a\",\"flags\":42,\"value\":\"MQ==\"}]", "Consul flags"),
+        arguments("key,value\na,1\nname,value\nb,2\n", "line 3: the row looks like a header"),
         arguments("{\"kvs\":[{\"key\":\"YQ==\"}],\"count\":1}", "--keys-only"),
         arguments("{\"kvs\":[{\"key\":\"YQ==\",\"value\":\"MQ==\"}],\"more\":true}", "--limit"),
         arguments(
@@ -253,7 +260,7 @@ class ImportExportTest {
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains(cause, "--force");
     assertThat(contents()).isEmpty();
-    assertThat(kv(file.getBytes(UTF_8), "import", "--force", "-").err()).contains("warning: line");
+    assertThat(kv(file.getBytes(UTF_8), "import", "--force", "-").err()).contains("warning: ");
     assertThat(contents()).startsWith("a=");
   }
 

@@ -22,7 +22,7 @@ class ImportMessagesTest {
     for (String value : new String[] {"A".repeat(1_600_000), "A".repeat(3_000_000), "?"}) {
       assertThat(etcd("'key':'Yg==','value':'" + value + "'")).containsOnlyOnce(key);
     }
-    assertThat(etcd("'key':'Yg==','lease':7")).contains("warning", key);
+    assertThat(etcd("'key':'Yg==','lease':7")).contains("etcd lease", key);
     assertThat(validate("[{'key':'b','flags':0,'value':'?'}]")).contains(key);
     assertThat(validate("{'key':'b','value':'','expiresAfterMillis':0}")).contains(key);
     assertThat(validate("a,1\nb,2\nb,3\n")).contains("occurred before", key);

@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Slow
 @ExtendWith(KvClusterExtension.class)
@@ -24,14 +27,14 @@ class InteractiveCommandTest {
         shell(
             cluster,
             """
-            put "" hello          # No key, and no other one in its place
-            put hello world
+            put hello world       # A comment
             put path 'C:\\new'
             kv append path "
             pass!!word"
             get path
             txn put state "" put other 1
             txn when state value "" then get path else get hello
+            put "" hello          # No key, and no other one in its place
             """);
     assertThat(run.out()).isEqualTo("C:\\new\npass!!wordpath\tC:\\new\npass!!word\n");
     assertThat(run.err()).contains("key");
@@ -41,22 +44,41 @@ class InteractiveCommandTest {
 
   @Test
   void aCommandDoesNotReadItsValueFromTheFollowingLines(TestCluster cluster) {
-    Run run = shell(cluster, "put a 1\nput a\nappend a --lines\nget a\n");
-    assertThat(run.err())
-        .contains("cannot read standard input: not available to commands in 'kv shell'");
-    assertThat(run.out()).endsWith("1");
-    assertThat(run.exitCode()).isEqualTo(3);
+    for (String command : List.of("put a", "append a --lines")) {
+      Run run = shell(cluster, "put a 1\n" + command + "\nget a\n");
+      assertThat(run.err()).contains("not available to commands in 'kv shell'");
+      assertThat(run.exitCode()).isEqualTo(3);
+      assertThat(shell(cluster, "get a").out()).isEqualTo("1");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "import missing.csv | 2",
+        "pt a 1 | 2",
+        "put name O'Brien | 2",
+        "put a -h | 2",
+        "increment kept | 3",
+        "lock job -- false | 1"
+      })
+  void aScriptStopsAtItsFirstError(String line, int exitCode, TestCluster cluster) {
+    Run run = shell(cluster, "put kept text\n\n" + line + "\ndelete kept\n");
+    assertThat(run.exitCode()).isEqualTo(exitCode);
+    assertThat(run.err()).endsWith("the script stopped at line 3; no later line was run\n");
+    assertThat(shell(cluster, "get kept").out()).isEqualTo("text");
   }
 
   @Test
-  void anApostropheDoesNotSwallowTheFollowingLines(TestCluster cluster) {
+  void aScriptContinuesAfterAMissingKeyAndAFailedCondition(TestCluster cluster) {
     Run run =
         shell(
-            cluster, "put b O'Brien\nput c Smith\nput d D'Arcy\nput e 'it'\\''s\nfine'\nget c e\n");
-
-    assertThat(run.err()).contains("line 1: an apostrophe", "line 3: an apostrophe");
-    assertThat(run.out()).isEqualTo("c\tSmith\ne\tit's\nfine\n");
-    assertThat(run.exitCode()).isEqualTo(2);
+            cluster,
+            "get none\ndelete none\nput none 1 --if-exists\nput e 'it'\\''s\nfine'\nget e\n");
+    assertThat(run.out()).isEqualTo("it's\nfine");
+    assertThat(run.exitCode()).isEqualTo(9);
   }
 
   @Test

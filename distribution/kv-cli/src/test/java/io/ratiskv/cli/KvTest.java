@@ -256,6 +256,15 @@ class KvTest {
         "lock a#b true | \"a#b\"",
         "lock a --ttl 999ms true | ttl must be at least 1 second, got 999 ms",
         "lock a | COMMAND",
+        "lock a ./job --wait 1m | Write: kv lock NAME [OPTIONS] -- ./job",
+        "lock a git checkout -- file | Write: kv lock NAME [OPTIONS] -- git",
+        "lock a ./job -U shop | Put -- before",
+        "txn put a --json get b | Write: kv txn [OPTIONS] -- WORD",
+        "put k -v | may be the value or the option --verbose",
+        "append k --json | may be the value or the option --json",
+        "put k -- | may be the value or the option --.",
+        "put k -hello | Put -- before",
+        "get k -hv | Put -- before",
         "increment k much | 'much'",
         "scan p --from a | a prefix cannot be combined with --from or --to",
         "watch p --from a | a prefix cannot be combined with --from or --to",
@@ -275,6 +284,71 @@ class KvTest {
     Run run = Run.kv(command.split(" "));
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains(reason);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "lock job ./dump -h db1",
+        "lock job ./dump --help",
+        "put k -h",
+        "put --help v",
+        "get a -h",
+        "txn put k --help",
+        "status -h db1",
+        "export -h db1",
+        "member remove n1 -h",
+        "-h db1 get k",
+        "--version put k v"
+      })
+  void aRequestForHelpAmongOtherArgumentsIsAnErrorWithoutOutput(String command) {
+    Run run = Run.kv(command.split(" "));
+    assertThat(run.exitCode()).isEqualTo(2);
+    assertThat(run.out()).isEmpty();
+    assertThat(run.err()).contains("nothing was done", "Put -- before");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "delete --to x --from",
+        "scan --to x --from",
+        "watch --to x --from",
+        "delete --prefix",
+        "scan",
+        "watch",
+        "export",
+        "export --backup",
+        "du",
+        "leases",
+        "history backups",
+        "history backups --by",
+        "backup --continuous",
+        "offline verify",
+        "certificate client a --folder"
+      })
+  void anEmptyArgumentNeverMeansEveryKeyOrTheWorkingDirectory(String command) {
+    Run run = Run.kv((command + " ").split(" ", -1));
+    assertThat(run.exitCode()).isEqualTo(2);
+    assertThat(run.err()).contains("is empty, as it is if a variable is not set");
+  }
+
+  @Test
+  void anUnexpectedErrorIsReportedAndDoesNotLookLikeAMissingKey() throws InterruptedException {
+    Error error = new OutOfMemoryError("too large");
+    List<Object> seen = new ArrayList<>();
+    Thread main =
+        new Thread(
+            () ->
+                seen.add(
+                    ExitCode.of(
+                        () -> {
+                          throw error;
+                        })));
+    main.setUncaughtExceptionHandler((thread, failure) -> seen.add(failure));
+    main.start();
+    main.join();
+    assertThat(seen).containsExactly(error, 70);
   }
 
   @Test

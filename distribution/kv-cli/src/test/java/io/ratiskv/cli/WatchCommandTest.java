@@ -77,12 +77,21 @@ class WatchCommandTest {
     assertThat(watch("watch", "--from", "a/", "--to", "a/9").out()).contains("\na/1\n");
   }
 
+  @Test
+  void aLineBreakInAValueOrATabInAKeyDoesNotLookLikeAnotherChange() {
+    Run run = watch("watch", "--from", "a/", "--to", "a/8");
+    assertThat(run.out()).endsWith("a/2\tthree\na/3\tx\ty\\z\\x0d\\x0aa/2\na/\\x094\n");
+    assertThat(run.err()).containsOnlyOnce("--json");
+    assertThat(watch("watch", "--from", "a/", "--to", "a/8", "--json").out())
+        .doesNotContain("\\x0");
+  }
+
   private static final class Leader extends KvGrpc.KvImplBase {
     /** Announces itself as the leader, and ignores all further messages. */
     @Override
     public StreamObserver<ClientMessage> connect(StreamObserver<ServerMessage> out) {
       Welcome.Builder welcome = Welcome.newBuilder().setProtocolVersion(1).setServer("n1");
-      welcome.getLeaderBuilder().setServer("n1");
+      welcome.setAcceptsScanOrder(true).getLeaderBuilder().setServer("n1");
       out.onNext(ServerMessage.newBuilder().setWelcome(welcome).build());
       return new StreamObserver<>() {
         @Override
@@ -99,7 +108,27 @@ class WatchCommandTest {
     }
 
     @Override
-    public void watch(WatchRequest request, StreamObserver<WatchReply> out) {
+    public StreamObserver<WatchRequest> pacedWatch(StreamObserver<WatchReply> out) {
+      return new StreamObserver<>() {
+        private boolean hasStarted;
+
+        @Override
+        public void onNext(WatchRequest request) {
+          if (!hasStarted) {
+            hasStarted = true;
+            serve(request, out);
+          }
+        }
+
+        @Override
+        public void onError(Throwable failure) {}
+
+        @Override
+        public void onCompleted() {}
+      };
+    }
+
+    private static void serve(WatchRequest request, StreamObserver<WatchReply> out) {
       assertThat(request.getFrom().toStringUtf8()).isEqualTo("a/");
       WatchReply.Builder state = WatchReply.newBuilder().setIsState(true).setVersion(2);
       state.addStateBuilder().setKey(bytes("a/1")).setValue(bytes("one")).setVersion(1);
@@ -113,6 +142,14 @@ class WatchCommandTest {
         deletion.setPreviousVersion(1).setPreviousValue(bytes("one"));
       }
       changes.addChangesBuilder().setKey(bytes("a/2")).setValue(bytes("three")).setVersion(4);
+      if (request.getEnd().equals(bytes("a/8"))) {
+        changes
+            .addChangesBuilder()
+            .setKey(bytes("a/3"))
+            .setValue(bytes("x\ty\\z\r\na/2"))
+            .setVersion(4);
+        changes.addChangesBuilder().setKey(bytes("a/\t4")).setDeleted(true).setVersion(4);
+      }
       out.onNext(changes.build());
       out.onNext(
           WatchReply.newBuilder().setRefusal(Refusal.newBuilder().setCode(Code.DENIED)).build());

@@ -123,11 +123,30 @@ class ClassArchiveIT {
 
   @Test
   void aJavaThatCannotCreateArchivesIsTriedOnlyOnce() throws Exception {
-    run("touch finish cannot-dump; kv --create-class-archive");
+    assertThat(run("touch finish cannot-dump; kv --create-class-archive || echo $?"))
+        .isEqualTo("8\n");
 
     assertThat(run("kv get a")).isEqualTo("without archive\n");
     finish();
     assertThat(selfTests()).hasSize(1);
+  }
+
+  @Test
+  void anExplicitCreationWaitsForTheRunningOne() throws Exception {
+    run("kv get a");
+    awaitSelfTest(1);
+
+    String files = run("(sleep 0.5; touch finish) & kv --create-class-archive; ls kv/cache");
+
+    assertThat(files).isEqualTo("kv-17-client.jsa\nkv-17.jsa\n");
+    assertThat(selfTests()).hasSize(1);
+  }
+
+  @Test
+  void anExplicitCreationTriesAgainAfterAFailure() throws Exception {
+    run("touch finish cannot-dump; kv --create-class-archive || rm cannot-dump");
+
+    assertThat(run("kv --create-class-archive; kv get a")).isEqualTo("with archive\n");
   }
 
   private String run(String script) throws IOException, InterruptedException {

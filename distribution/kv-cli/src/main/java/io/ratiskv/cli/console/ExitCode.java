@@ -2,6 +2,7 @@ package io.ratiskv.cli.console;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.IntSupplier;
 
 /**
  * The exit codes of {@code kv}. They never change, because scripts depend on them. Codes 20 to 26
@@ -44,6 +45,21 @@ public enum ExitCode {
 
   public int number() {
     return number;
+  }
+
+  /**
+   * Runs a program and returns its exit code. Whatever it throws goes to the thread's handler of
+   * uncaught exceptions, and results in {@link #INTERNAL}. The JVM would exit with 1, which means
+   * that a key does not exist.
+   */
+  public static int of(IntSupplier program) {
+    try {
+      return program.getAsInt();
+    } catch (RuntimeException | Error e) {
+      Thread thread = Thread.currentThread();
+      thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
+      return INTERNAL.number;
+    }
   }
 
   /** Returns the description of each exit code for the help text, in ascending order. */

@@ -32,6 +32,7 @@ public final class WordReader {
   private boolean isJson;
   private boolean hasLostBackslash;
   private int line = 1;
+  private int commandLine = 1;
 
   /** The last two characters that were read. */
   private int previous;
@@ -85,6 +86,7 @@ public final class WordReader {
           read();
         }
       } else if (!isBlank && !(c == '\\' && skipsLineEnd())) {
+        commandLine = words.isEmpty() ? line : commandLine;
         words.add(word(c));
         lastLine = line;
       }
@@ -95,6 +97,11 @@ public final class WordReader {
           "a backslash would be lost; put the word in single quotes, or write / in a path");
     }
     return words.isEmpty() ? null : words;
+  }
+
+  /** Returns the 1-based line on which the last command starts. */
+  public int commandLine() {
+    return commandLine;
   }
 
   /** Returns the offset at which the last word starts, including any opening quote. */

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
 /** A command that reads or writes keys. */
@@ -66,7 +67,11 @@ public abstract class DataCommand implements Callable<Integer> {
 
   /** Returns the arguments that must be valid UTF-8. */
   List<String> texts() {
-    return spec.commandLine().getParseResult().originalArgs();
+    return parsed().originalArgs();
+  }
+
+  final ParseResult parsed() {
+    return spec.commandLine().getParseResult();
   }
 
   protected final KvClient connect() {
@@ -114,15 +119,15 @@ public abstract class DataCommand implements Callable<Integer> {
       return from != null || to != null;
     }
 
-    /** Returns whether the start is empty, as it is if a script's variable is not set. */
-    boolean hasEmptyStart() {
-      return from != null && from.isEmpty();
-    }
-
     /** Returns the range for the prefix or these options, or all keys if neither is given. */
     KeyRange with(@Nullable String prefix) {
       if (prefix != null && isGiven()) {
         throw usage("a prefix cannot be combined with --from or --to");
+      }
+      if (from != null && from.isEmpty()) {
+        throw usage(
+            "--from is empty, as it is if a variable is not set."
+                + " To start at the first key, omit --from");
       }
       if (prefix != null) {
         return KeyRange.prefix(prefix);

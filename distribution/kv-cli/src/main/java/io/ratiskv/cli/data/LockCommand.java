@@ -3,6 +3,7 @@ package io.ratiskv.cli.data;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import io.ratiskv.cli.console.Arguments;
 import io.ratiskv.cli.console.DurationConverter;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.SignalHook;
@@ -26,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -98,7 +100,7 @@ public final class LockCommand extends DataCommand {
       index = "1..*",
       arity = "1..*",
       paramLabel = "COMMAND",
-      description = "The command to run, after --.")
+      description = "The command to run, after --. The options of 'kv lock' come before it.")
   private List<String> command = List.of();
 
   /** The running command, once started. Guarded by {@code this}. */
@@ -116,8 +118,20 @@ public final class LockCommand extends DataCommand {
     return List.of();
   }
 
+  /** Rejects an option or a {@code --} after the command's first word, which may be its own. */
+  private void checkCommand() {
+    int protectedWords = Arguments.countAfterDelimiter(parsed());
+    if ((protectedWords >= 0 && protectedWords < command.size())
+        || Arguments.after(parsed(), "COMMAND").stream().anyMatch(ArgSpec::isOption)) {
+      throw usage(
+          "an option or -- after '%s' may belong to that command or to 'kv lock'. Write: kv lock NAME [OPTIONS] -- %s [ARGUMENTS]"
+              .formatted(command.get(0), command.get(0)));
+    }
+  }
+
   @Override
   protected int run(KvClient kv) throws InterruptedException {
+    checkCommand();
     SignalHook hook = new SignalHook("kv-unlock", () -> release(kv));
     try {
       KvLock lock = new KvLock(kv, name, ttl);

@@ -6,6 +6,7 @@ import static java.util.Objects.requireNonNull;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.Count;
 import io.ratiskv.cli.console.ExitCode;
+import io.ratiskv.cli.console.JsonLines;
 import io.ratiskv.client.Change;
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.GetResult;
@@ -18,6 +19,7 @@ import io.ratiskv.client.Watch;
 import io.ratiskv.client.WatchListener;
 import io.ratiskv.internal.MustStartInTime;
 import io.ratiskv.service.monitor.Json;
+import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
@@ -46,6 +48,11 @@ public final class ReadCommands {
 
   static void putExpiry(Json object, Optional<Duration> ttl) {
     ttl.ifPresent(left -> object.put("expiresAfterMillis", left.toMillis()));
+  }
+
+  private static Json object(byte[] key, byte @Nullable [] value, long version) {
+    Json object = new Json().put("key", key).put("version", version);
+    return value == null ? object : object.put("value", value);
   }
 
   /** A command that prints keys and values. */
@@ -78,10 +85,7 @@ public final class ReadCommands {
     void print(byte[] key, byte @Nullable [] value, long version, Consumer<Json> more) {
       PrintStream out = shell.out();
       if (json) {
-        Json object = new Json().put("key", key).put("version", version);
-        if (value != null) {
-          object.put("value", value);
-        }
+        Json object = object(key, value, version);
         more.accept(object);
         out.writeBytes(shell.json(object).getBytes(UTF_8));
       } else {
@@ -112,7 +116,7 @@ public final class ReadCommands {
         "Examples:",
         "  kv get greeting",
         "  kv get photo > photo.jpg",
-        "  kv get lock || echo \"the lock is free\"",
+        "  kv get lock; [ $? = 1 ] && echo \"the lock is free\"",
         "  kv get --json greeting visits"
       })
   public static final class GetCommand extends PrintingCommand {
@@ -233,23 +237,37 @@ public final class ReadCommands {
       Scan scan = limit == null ? Scan.of(keys) : Scan.of(keys).limit(limit);
       scan = descending ? scan.descending() : scan;
       scan = keysOnly ? scan.keysOnly() : scan;
-      if (stale) {
-        noteStale(kv.stale().scan(scan, this::print));
-      } else {
-        try (Stream<Entry> entries = kv.scan(scan)) {
-          entries.forEach(this::print);
-        }
+      if (!json) {
+        list(kv, scan, entry -> print(entry.key(), value(entry), entry.version()), shell::flush);
+        return ExitCode.DONE.number();
       }
-      shell.flush();
+      try (JsonLines lines = new JsonLines(shell)) {
+        list(kv, scan, entry -> lines.add(line(entry)), lines::finish);
+      }
       return ExitCode.DONE.number();
     }
 
-    private void print(Entry entry) {
-      print(
-          entry.key(),
-          keysOnly ? null : entry.value(),
-          entry.version(),
-          object -> putExpiry(object, entry.expiresAfter()));
+    private void list(KvClient kv, Scan scan, Consumer<Entry> each, Runnable finish) {
+      if (stale) {
+        long storeVersion = kv.stale().scan(scan, each);
+        finish.run();
+        noteStale(storeVersion);
+      } else {
+        try (Stream<Entry> entries = kv.scan(scan)) {
+          entries.forEach(each);
+        }
+        finish.run();
+      }
+    }
+
+    private byte @Nullable [] value(Entry entry) {
+      return keysOnly ? null : entry.value();
+    }
+
+    private Json line(Entry entry) {
+      Json line = object(entry.key(), value(entry), entry.version());
+      putExpiry(line, entry.expiresAfter());
+      return line;
     }
   }
 
@@ -259,7 +277,8 @@ public final class ReadCommands {
       description =
           "Prints the current keys as 'kv scan' does, then one line per change: key, tab, new"
               + " value. A line without a tab, or an object without a value, is a deletion; the"
-              + " object has \"expired\":true if the key's TTL or lease ran out. Runs until it is interrupted, even across failovers.",
+              + " object has \"expired\":true if the key's TTL or lease ran out. Runs until it is interrupted, even across failovers."
+              + " Line breaks, and tabs in keys, are printed as \\xNN; --json keeps them.",
       footer = {"", "Examples:", "  kv watch config/", "  kv watch --json --from a --to b"})
   public static final class WatchCommand extends PrintingCommand
       implements WatchListener, MustStartInTime {
@@ -267,6 +286,7 @@ public final class ReadCommands {
     private final CompletableFuture<Integer> end = new CompletableFuture<>();
 
     private boolean hasState;
+    private boolean hasEscaped;
 
     @Mixin private Range range = new Range();
 
@@ -320,6 +340,33 @@ public final class ReadCommands {
               object.put("previousValue", change.previous().value());
             }
           });
+    }
+
+    /** Keeps each change on one line, because a line without a tab would be read as a deletion. */
+    @Override
+    void print(byte[] key, byte @Nullable [] value, long version, Consumer<Json> more) {
+      if (json) {
+        super.print(key, value, version, more);
+      } else {
+        super.print(
+            escape(key, "\t\r\n"), value == null ? null : escape(value, "\r\n"), version, more);
+      }
+    }
+
+    private byte[] escape(byte[] bytes, String separators) {
+      ByteArrayOutputStream escaped = new ByteArrayOutputStream(bytes.length);
+      for (byte each : bytes) {
+        if (separators.indexOf(each) < 0) {
+          escaped.write(each);
+        } else {
+          escaped.writeBytes("\\x%02x".formatted(each).getBytes(UTF_8));
+        }
+      }
+      if (escaped.size() > bytes.length && !hasEscaped) {
+        hasEscaped = true;
+        shell.note("line breaks, and tabs in keys, are printed as \\xNN; --json keeps them");
+      }
+      return escaped.toByteArray();
     }
 
     private <T> void emit(List<T> items, Consumer<T> each) {

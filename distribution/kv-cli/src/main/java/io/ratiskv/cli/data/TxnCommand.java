@@ -2,6 +2,7 @@ package io.ratiskv.cli.data;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ratiskv.cli.console.Arguments;
 import io.ratiskv.cli.console.DurationConverter;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.client.Expiry;
@@ -15,6 +16,7 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
@@ -37,7 +39,9 @@ import picocli.CommandLine.TypeConversionException;
       "  kv txn put from/anna 10 put to/ben 10",
       "  kv txn put session/7 anna expire session/7 30m",
       "  kv txn when seat/12 absent then put seat/12 anna else get seat/12",
-      "  kv txn when stock at-least 1 then increment stock -1"
+      "  kv txn when stock at-least 1 then increment stock -1",
+      "Write -- before variables, which may start with a hyphen:",
+      "  kv txn -- put \"$key\" \"$value\""
     })
 public final class TxnCommand extends ReadCommands.PrintingCommand {
   private record Step(String operation, String key) {}
@@ -54,6 +58,13 @@ public final class TxnCommand extends ReadCommands.PrintingCommand {
 
   @Override
   protected int run(KvClient kv) {
+    if (Arguments.after(parsed(), "WORD").stream()
+        .dropWhile(ArgSpec::isPositional)
+        .anyMatch(ArgSpec::isPositional)) {
+      throw usage(
+          "an option between the words of a transaction may be a key or a value."
+              + " Write: kv txn [OPTIONS] -- WORD...");
+    }
     rest = words.iterator();
     try {
       while (rest.hasNext()) {

@@ -1,13 +1,10 @@
 package io.ratiskv.cli.data;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.Count;
 import io.ratiskv.cli.console.DurationConverter;
 import io.ratiskv.cli.console.ExitCode;
-import io.ratiskv.cli.console.Shell;
 import io.ratiskv.client.AppendResult;
 import io.ratiskv.client.DeleteResult;
 import io.ratiskv.client.Expiry;
@@ -15,14 +12,7 @@ import io.ratiskv.client.If;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.PutResult;
-import io.ratiskv.protocol.Limits;
 import io.ratiskv.service.monitor.Json;
-import java.io.BufferedInputStream;
-import java.io.FileInputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -85,8 +75,13 @@ public final class WriteCommands {
         index = "1",
         arity = "0..1",
         paramLabel = "VALUE",
-        description = "At most 1 MiB. If omitted or -, the value is read from standard input.")
+        description =
+            "At most 1 MiB. If omitted, or - without a preceding --, the value is read from standard input.")
     @Nullable String value;
+
+    byte[] readValue() {
+      return ValueArgument.of(value, parsed()).read(shell);
+    }
 
     int report(boolean applied, long version, long length) {
       if (!applied) {
@@ -99,68 +94,6 @@ public final class WriteCommands {
         shell.say(Count.of(length, "byte") + ", version " + version);
       }
       return ExitCode.DONE.number();
-    }
-  }
-
-  /** Returns the bytes of a value: the argument, or all of standard input. */
-  static byte[] read(@Nullable String typed, Shell shell) {
-    if (typed != null && !typed.equals("-")) {
-      return typed.getBytes(UTF_8);
-    }
-    boolean wasPartlyRead = isPartlyRead(shell.in());
-    if (shell.inputIsTerminal() && shell.hasInput()) {
-      shell.note("(type the value, then press Ctrl-D)");
-    }
-    byte[] value;
-    try {
-      // In Java 17, FileInputStream.readNBytes fails on a pipe.
-      value = new BufferedInputStream(shell.in()).readNBytes(Limits.MAX_VALUE_BYTES + 1);
-    } catch (IOException e) {
-      throw new CommandException(
-          ExitCode.NOT_APPLIED, "cannot read standard input: " + e.getMessage(), e);
-    }
-    if (value.length > Limits.MAX_VALUE_BYTES) {
-      throw new CommandException(
-          ExitCode.NOT_APPLIED,
-          "the value on standard input is longer than "
-              + Limits.MAX_VALUE_BYTES
-              + " bytes (not applied)");
-    }
-    long lines = new String(value, ISO_8859_1).lines().count();
-    // For a single line on a shared pipe, we cannot tell whether it was meant as the value.
-    if (typed == null && (wasPartlyRead || (lines > 1 && shell.hasInput() && isShared()))) {
-      shell.note(
-          "VALUE is missing, so it was read from the rest of the script's input, "
-              + lines
-              + " lines: quote \"$variable\" if it may be empty, or pass - if this is intended");
-    }
-    return value;
-  }
-
-  /**
-   * Returns whether standard input is a file that was already partly read, as in a {@code while
-   * read} loop. The value would then be all remaining lines. Always false for a pipe.
-   */
-  private static boolean isPartlyRead(InputStream in) {
-    try {
-      return in instanceof FileInputStream file && file.getChannel().position() > 0;
-    } catch (IOException e) {
-      return false;
-    }
-  }
-
-  /**
-   * Returns whether the parent process has the same pipe as its standard input, as in a {@code
-   * while read} loop. Detectable only on Linux.
-   */
-  private static boolean isShared() {
-    try {
-      Path own = Files.readSymbolicLink(Path.of("/proc/self/fd/0"));
-      long caller = ProcessHandle.current().parent().map(ProcessHandle::pid).orElse(0L);
-      return own.toString().startsWith("pipe:")
-          && own.equals(Files.readSymbolicLink(Path.of("/proc/" + caller + "/fd/0")));
-    } catch (IOException e) {
-      return false;
     }
   }
 
@@ -177,10 +110,10 @@ public final class WriteCommands {
         "  kv put greeting hello",
         "  kv put photo < photo.jpg",
         "  kv put seat/12 \"$USER\" --if-absent --ttl 10m",
-        "Write -- before a hyphen:",
+        "Write -- before a hyphen, and before variables, which may start with one:",
         "  kv put offset -- -5",
-        "Quotes preserve an empty value:",
-        "  while read -r key value; do kv put \"$key\" \"$value\"; done < list"
+        "  kv put --ttl 1h -- \"$key\" \"$value\"",
+        "For a list of keys and values, see 'kv import'."
       })
   public static final class PutCommand extends ValueCommand {
     @Option(
@@ -196,7 +129,7 @@ public final class WriteCommands {
       Expiry expiry = ttl == null ? null : Expiry.after(ttl);
       If[] required = conditions.all();
       byte[] name = key.getBytes(UTF_8);
-      byte[] bytes = read(value, shell);
+      byte[] bytes = readValue();
       PutResult result =
           expiry == null ? kv.put(name, bytes, required) : kv.put(name, bytes, expiry, required);
       return report(result.applied(), result.version(), bytes.length);
@@ -232,7 +165,7 @@ public final class WriteCommands {
     protected int run(KvClient kv) throws InterruptedException {
       byte[] name = key.getBytes(UTF_8);
       if (!lines) {
-        AppendResult result = kv.append(name, read(value, shell), conditions.all());
+        AppendResult result = kv.append(name, readValue(), conditions.all());
         return report(result.applied(), result.version(), result.length());
       }
       if (value != null && !value.equals("-")) {
@@ -263,7 +196,9 @@ public final class WriteCommands {
         "  kv delete greeting",
         "  kv delete greeting --if-version 17",
         "  kv delete --prefix session/",
-        "  kv delete --from log/2025 --to log/2026"
+        "  kv delete --from log/2025 --to log/2026",
+        "Write -- before a variable, which may start with a hyphen:",
+        "  kv delete -- \"$key\""
       })
   public static final class DeleteCommand extends DataCommand {
     @Mixin private Conditions conditions = new Conditions();
@@ -313,11 +248,6 @@ public final class WriteCommands {
     }
 
     private int deleteRange(KvClient kv, KeyRange keys) {
-      if (range.hasEmptyStart()) {
-        shell.note(
-            "warning: --from is empty, so the range has every key before --to."
-                + " Omit --from if that is intended");
-      }
       if (dryRun) {
         long count = kv.count(keys);
         shell.say(

@@ -15,6 +15,9 @@ import java.util.function.Function;
  * thread-safe.
  */
 final class CheckedText extends Reader {
+  /** The advice for a file whose NUL characters may have made it look like UTF-16. */
+  static final String NUL_ADVICE = "If it is UTF-8 with NUL characters, use --encoding UTF-8";
+
   private static final int BUFFER = 1 << 16;
 
   private final InputStream in;
@@ -77,7 +80,8 @@ final class CheckedText extends Reader {
       throw invalid(
           "the text is not valid "
               + decoder.charset()
-              + ". Save the file as UTF-8, or name its encoding: --encoding windows-1252");
+              + ". Save the file as UTF-8, or name its encoding: --encoding windows-1252"
+              + (decoder.charset().name().startsWith("UTF-16") ? ". " + NUL_ADVICE : ""));
     }
     chars.rewind();
   }

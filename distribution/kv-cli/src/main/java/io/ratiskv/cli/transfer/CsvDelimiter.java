@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Detects the delimiter of a CSV file. An ambiguous file is rejected rather than guessed at. */
 final class CsvDelimiter {
@@ -19,10 +20,24 @@ final class CsvDelimiter {
   private static final List<Character> DELIMITERS = List.of('\t', ';', ',');
   private static final Pattern DECIMAL_COMMA = Pattern.compile("[-+]?[0-9][0-9.]*,[0-9]+");
 
-  private CsvDelimiter() {}
+  private final TextFile file;
+  private final @Nullable Boolean hasQuoting;
+  private final boolean isNamedTsv;
+
+  /**
+   * Creates a detector for one file.
+   *
+   * @param hasQuoting whether quotes enclose cells; null if that is not known
+   * @param isNamedTsv whether the file's name decides a tie in favor of the tab
+   */
+  CsvDelimiter(TextFile file, @Nullable Boolean hasQuoting, boolean isNamedTsv) {
+    this.file = file;
+    this.hasQuoting = hasQuoting;
+    this.isNamedTsv = isNamedTsv;
+  }
 
   /** Returns the delimiter that splits the most leading rows into two columns. */
-  static char detect(TextFile file, Warnings warnings) throws IOException {
+  char detect() throws IOException {
     String start = file.start();
     Matcher declared = DECLARATION.matcher(start);
     if (declared.lookingAt()) {
@@ -30,7 +45,7 @@ final class CsvDelimiter {
     }
     List<Integer> fits = new ArrayList<>();
     for (char delimiter : DELIMITERS) {
-      fits.add(count(file, delimiter, cells -> true));
+      fits.add(count(delimiter, cells -> true));
     }
     int best = fits.stream().reduce(0, Math::max);
     if (best == 0) {
@@ -41,11 +56,11 @@ final class CsvDelimiter {
     char delimiter = DELIMITERS.get(fits.indexOf(best));
     if (delimiter == '\t') {
       for (int i = 1; i < DELIMITERS.size(); i++) {
-        checkTabs(file, best, DELIMITERS.get(i).toString(), fits.get(i) == best, warnings);
+        checkTabs(best, DELIMITERS.get(i).toString(), fits.get(i) == best);
       }
     } else if (delimiter == ';'
         && fits.get(DELIMITERS.indexOf(',')) == best
-        && count(file, ';', cells -> DECIMAL_COMMA.matcher(cells.get(1)).matches()) < best) {
+        && count(';', cells -> DECIMAL_COMMA.matcher(cells.get(1)).matches()) < best) {
       throw new BadFileException(
           1, "both ';' and ',' split the rows into two columns. Choose one with --delimiter");
     }
@@ -53,19 +68,17 @@ final class CsvDelimiter {
   }
 
   /** Checks whether the tabs in these rows are only whitespace around another delimiter. */
-  private static void checkTabs(
-      TextFile file, int rows, String other, boolean otherFits, Warnings warnings)
-      throws IOException {
-    if (count(file, '\t', cells -> isStrayTab(cells, other)) == rows) {
+  private void checkTabs(int rows, String other, boolean otherFits) throws IOException {
+    if (count('\t', cells -> isStrayTab(cells, other)) == rows) {
       throw new BadFileException(
           1,
           "the delimiter seems to be '%s', but the rows also have a stray tab. Remove the tabs, or choose with --delimiter"
               .formatted(other));
     }
-    if (otherFits && count(file, '\t', cells -> cells.get(0).contains(other)) == rows) {
-      warnings.note(
+    if (otherFits && !isNamedTsv && count('\t', cells -> cells.get(0).contains(other)) == rows) {
+      throw new BadFileException(
           1,
-          "both a tab and '%s' split the rows into two columns; the tab is used. Choose with --delimiter"
+          "both a tab and '%s' split the rows into two columns. Choose one with --delimiter"
               .formatted(other));
     }
   }
@@ -79,8 +92,11 @@ final class CsvDelimiter {
         : before.endsWith(other) || after.startsWith(other);
   }
 
-  private static int count(TextFile file, char delimiter, Predicate<List<String>> condition)
-      throws IOException {
-    return new CsvRows(file, delimiter, null).countLeading(condition);
+  private int count(char delimiter, Predicate<List<String>> condition) throws IOException {
+    int rows = new CsvRows(file, delimiter, null, hasQuoting).countLeading(condition);
+    // Quotes that are data must not make a TSV file look like CSV.
+    return delimiter == '\t' && hasQuoting == null
+        ? Math.max(rows, new CsvRows(file, delimiter, null, false).countLeading(condition))
+        : rows;
   }
 }

@@ -7,8 +7,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects the header of one CSV file, and warns about data rows that look like a header or a title.
- * Not thread-safe.
+ * Detects the header of one CSV file, and throws a {@link BadFileException} if a data row may be a
+ * header or a title. Not thread-safe.
  */
 final class CsvHeader {
   private static final int MAX_NAME_CHARS = 40;
@@ -20,10 +20,9 @@ final class CsvHeader {
               + "|schlüssel|clé|nom|clave|nombre|ключ|键)");
   private static final Pattern OTHER_NAME =
       Pattern.compile("(.*[ _-])?(data|text|content|description)");
-  private static final Pattern NUMBER = Pattern.compile("\\s*[-+]?[0-9][0-9.,]*\\s*");
 
-  /** The minimum number of rows for warning that the first row differs from all others. */
-  private static final int ENOUGH_ROWS = 4;
+  /** The number of leading rows in which a header may still follow a title. */
+  private static final int TOP_ROWS = 3;
 
   private final @Nullable Boolean isDeclared;
   private final Warnings warnings;
@@ -31,8 +30,8 @@ final class CsvHeader {
   private int keyColumn;
   private long rows;
   private long firstLine;
-  private boolean isWordAboveNumbers;
-  private boolean isSetApart;
+  private @Nullable FirstRow first;
+  private boolean startsWithValueName;
 
   /**
    * Creates a detector for one file.
@@ -60,10 +59,10 @@ final class CsvHeader {
       boolean isValueFirst = isValueName(names.get(0)) && !isValueName(names.get(1));
       keyColumn = (isValueFirst && isKeyName(names.get(1))) || names.get(1).equals("key") ? 1 : 0;
       if (isValueFirst && keyColumn == 0) {
-        warnings.note(
+        warnings.rejectUnlessForced(
             line,
-            "the keys are taken from the first column, although the header calls it a value. Name"
-                + " the second column 'key' if it has the keys");
+            "the keys are taken from the first column, although the header calls it a value",
+            "Name the second column 'key' if it has the keys");
       }
       return false;
     }
@@ -73,52 +72,60 @@ final class CsvHeader {
           "a header must be the first row. Remove it or the title above it, or use --no-header to"
               + " import it as a key");
     }
+    String key = TypedText.strip(cells.get(0));
+    String value = TypedText.strip(cells.get(1));
     if (rows == 1) {
+      first = new FirstRow(key, value);
       checkFirst(line, names);
-    } else {
-      checkLater(line, names, followsBlankRow);
+      return true;
     }
+    if (first != null) {
+      first.compare(key, value, followsBlankRow);
+    }
+    checkLater(line, names);
     return true;
   }
 
   private void checkFirst(long line, List<String> names) {
     firstLine = line;
-    isWordAboveNumbers = names.get(1).chars().noneMatch(Character::isDigit);
-    if (names.contains("")
-        || names.stream().anyMatch(CsvHeader::isValueName)
-        || names.stream().allMatch(CsvHeader::isName)) {
-      warnOfFirst();
+    startsWithValueName = names.stream().anyMatch(CsvHeader::isValueName);
+    if (names.stream().allMatch(CsvHeader::isName)) {
+      throw doubtfulFirstRow();
     }
   }
 
-  private void checkLater(long line, List<String> names, boolean followsBlankRow) {
-    isWordAboveNumbers = isWordAboveNumbers && NUMBER.matcher(names.get(1)).matches();
-    isSetApart = rows == 2 ? followsBlankRow : isSetApart && !followsBlankRow;
+  private void checkLater(long line, List<String> names) {
     boolean isSecondTitle = rows == 2 && header.contains("") && names.contains("");
     if (names.equals(header)
         || isSecondTitle
         || names.get(0).equals("sep=")
-        || (names.stream().allMatch(CsvHeader::isName)
-            && names.stream().anyMatch(CsvHeader::isValueName))) {
-      warnings.note(
+        || isLaterHeader(names)) {
+      warnings.rejectUnlessForced(
           line,
-          "the row looks like a header or a title, but is imported as a key. Remove it if it is"
-              + " one: --header skips only the first row");
+          "the row looks like a header or a title, but would be a key",
+          "--header skips only the first row, so remove this one");
     }
   }
 
-  /** Reports warnings that depend on the whole file. Call it after the last row. */
+  /** Far from the top of the file, only single words count, because phrases are common as data. */
+  private boolean isLaterHeader(List<String> names) {
+    return names.stream().allMatch(CsvHeader::isName)
+        && isValueName(names.get(0)) != isValueName(names.get(1))
+        && (rows <= TOP_ROWS || String.join("", names).chars().allMatch(Character::isLetter));
+  }
+
+  /** Applies the checks that depend on the whole file. Call it after the last row. */
   void finish() {
-    if (header.isEmpty() && rows >= ENOUGH_ROWS && (isWordAboveNumbers || isSetApart)) {
-      warnOfFirst();
+    if (first != null && !first.isLikeSecond() && (startsWithValueName || first.differs())) {
+      throw doubtfulFirstRow();
     }
   }
 
-  private void warnOfFirst() {
-    warnings.note(
+  private BadFileException doubtfulFirstRow() {
+    return new BadFileException(
         firstLine,
-        "the row looks like a header or a title, but is imported as a key, and the keys are taken"
-            + " from the first column. Use --header if it is one, and --no-header if not");
+        "the row looks like a header or a title. Use --header to skip it, or --no-header to import"
+            + " it as a key");
   }
 
   private static boolean isValueName(String name) {

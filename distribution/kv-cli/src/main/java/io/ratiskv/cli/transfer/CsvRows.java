@@ -5,6 +5,8 @@ import de.siegmar.fastcsv.reader.CsvReader;
 import de.siegmar.fastcsv.reader.CsvRecord;
 import de.siegmar.fastcsv.reader.CsvRecordHandler;
 import de.siegmar.fastcsv.reader.FieldMismatchStrategy;
+import de.siegmar.fastcsv.reader.FieldModifier;
+import de.siegmar.fastcsv.reader.FieldModifiers;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.TypedText;
 import java.io.IOException;
@@ -20,8 +22,15 @@ import org.jspecify.annotations.Nullable;
  * are.
  *
  * @param hasHeader whether the first row is a header; null: only if it is {@code key,value}
+ * @param hasQuoting whether quotes enclose cells, or else are data; null: they enclose cells, but
+ *     must pass the {@link QuoteCheck} in formats that often have no quoting
  */
-record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
+record CsvRows(
+    TextFile file, char delimiter, @Nullable Boolean hasHeader, @Nullable Boolean hasQuoting) {
+  /** FastCSV always has a quote character. No cell of valid text starts with a low surrogate. */
+  private static final char NO_QUOTE = Character.MIN_LOW_SURROGATE;
+
+  private static final String QUOTES_AS_DATA = ". If quotes are data, use --no-quoting";
   private static final int SAMPLE_ROWS = 1_000;
 
   /** Large enough for the largest value, even if every character is an escaped quote. */
@@ -33,7 +42,7 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
 
   /** Counts the leading rows that have two columns and meet the condition, up to a thousand. */
   int countLeading(Predicate<List<String>> condition) throws IOException {
-    try (CsvReader<CsvRecord> reader = open()) {
+    try (CsvReader<CsvRecord> reader = open(FieldModifiers.NOP)) {
       int count = 0;
       try {
         for (CsvRecord row : reader) {
@@ -54,7 +63,9 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
     CsvHeader header = new CsvHeader(hasHeader, warnings);
     long nextLine = 1;
     boolean followsBlankRow = false;
-    try (CsvReader<CsvRecord> reader = open()) {
+    QuoteCheck quotes = new QuoteCheck(delimiter);
+    boolean checksQuotes = hasQuoting == null && (delimiter == '\t' || delimiter == '=');
+    try (CsvReader<CsvRecord> reader = open(checksQuotes ? quotes : FieldModifiers.NOP)) {
       for (CsvRecord row : reader) {
         long line = row.getStartingLineNumber();
         nextLine = line + lineCount(row);
@@ -73,12 +84,16 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
         }
         followsBlankRow = isBlank;
       }
+      quotes.finish();
       header.finish();
     } catch (CsvParseException e) {
       throw new BadFileException(
           nextLine,
-          "a quote is misplaced or not closed, or the row is larger than the largest value (1 MiB)."
-              + " Inside a quoted cell, a quote must be doubled");
+          isQuoting()
+              ? "a quote is misplaced or not closed, or the row is larger than the largest value (1 MiB)."
+                  + " Inside a quoted cell, a quote must be doubled"
+                  + QUOTES_AS_DATA
+              : "the row is larger than the largest value (1 MiB)");
     }
   }
 
@@ -105,33 +120,50 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
     return lines;
   }
 
-  private List<String> twoColumns(CsvRecord row) {
+  private boolean isQuoting() {
+    return !Boolean.FALSE.equals(hasQuoting);
+  }
+
+  private List<String> twoColumns(CsvRecord row) throws IOException {
     if (!hasTwoColumns(row.getFields())) {
-      String name = delimiter == '\t' ? "a tab" : "'" + delimiter + "'";
-      throw new BadFileException(
-          row.getStartingLineNumber(),
-          "expected 2 columns (key and value) separated by %s, found %d%s"
-              .formatted(
-                  name,
-                  row.getFieldCount(),
-                  row.getFieldCount() > 2
-                      ? ". Quote cells that contain " + name
-                      : ". Remove the row if it is a title or a comment, or set --delimiter"));
+      throw new BadFileException(row.getStartingLineNumber(), describeColumns(row));
     }
     return row.getFields();
+  }
+
+  private String describeColumns(CsvRecord row) throws IOException {
+    String name = delimiter == '\t' ? "a tab" : "'" + delimiter + "'";
+    String problem =
+        "expected 2 columns (key and value) separated by %s, found %d"
+            .formatted(name, row.getFieldCount());
+    String first = row.getField(0);
+    if (row.getFieldCount() == 1 && file.isUnmarkedUtf16()) {
+      return "the file has NUL bytes, so it was read as %s: %s. %s"
+          .formatted(file.charset(), problem, CheckedText.NUL_ADVICE);
+    }
+    if (row.getFields().stream().anyMatch(cell -> cell.indexOf(delimiter) >= 0)) {
+      return problem + QUOTES_AS_DATA;
+    }
+    if (row.getFieldCount() > 2) {
+      return problem + ". Quote cells that contain " + name;
+    }
+    return problem
+        + ". Remove the row if it is a title or a comment"
+        + (first.contains("=") ? ". " + PropertiesSyntax.ADVICE : ", or set --delimiter");
   }
 
   private static boolean isBlank(CsvRecord row) {
     return row.getFields().stream().allMatch(String::isBlank);
   }
 
-  private CsvReader<CsvRecord> open() throws IOException {
+  private CsvReader<CsvRecord> open(FieldModifier observer) throws IOException {
     Matcher declaration = CsvDelimiter.DECLARATION.matcher(file.start());
-    Reader text = file.open(delimiter);
+    Reader text = file.open(isQuoting() ? delimiter : null);
     // Skip the sep= line but not its line break, so that line numbers stay correct.
     long unused = text.skip(declaration.lookingAt() ? declaration.end() : 0);
     return CsvReader.builder()
         .fieldSeparator(delimiter)
+        .quoteCharacter(isQuoting() ? '"' : NO_QUOTE)
         .skipEmptyLines(false)
         .extraFieldStrategy(FieldMismatchStrategy.IGNORE)
         .missingFieldStrategy(FieldMismatchStrategy.IGNORE)
@@ -139,6 +171,7 @@ record CsvRows(TextFile file, char delimiter, @Nullable Boolean hasHeader) {
         .maxBufferSize(MAX_ROW_CHARS)
         .build(
             CsvRecordHandler.builder()
+                .fieldModifier(observer)
                 .maxFieldSize(MAX_ROW_CHARS)
                 .maxRecordSize(MAX_ROW_CHARS)
                 .build(),

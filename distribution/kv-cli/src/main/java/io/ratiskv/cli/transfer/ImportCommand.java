@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Detects the format: the output of 'kv export', 'etcdctl get -w json' or 'consul kv export',"
           + " or CSV or TSV with two columns, key and value.",
-      "The whole file is validated before anything is written. Existing keys are overwritten, so an"
+      "The whole file is validated before anything is written, and rejected if data would be lost or may be misread. Existing keys are overwritten, so an"
           + " interrupted import can be run again. Keys with a lease, such as held locks, are"
           + " skipped."
     },
@@ -43,7 +43,8 @@ import picocli.CommandLine.Parameters;
       "Examples:",
       "  kv import all.jsonl",
       "  kv import prices.csv",
-      "  etcdctl get '' --prefix -w json | kv import -"
+      "  kv import --header prices.tsv",
+      "  etcdctl get '' --prefix -w json > etcd.json && kv import etcd.json"
     })
 public final class ImportCommand extends DataCommand {
   /**
@@ -68,8 +69,17 @@ public final class ImportCommand extends DataCommand {
   @Option(
       names = "--header",
       negatable = true,
-      description = "Whether the first CSV row is a header. Default: only if it is key,value.")
+      description =
+          "Whether the first CSV row is a header. Default: only if it is key,value; a doubtful row is rejected.")
   private @Nullable Boolean header;
+
+  @Option(
+      names = "--quoting",
+      negatable = true,
+      description =
+          "Whether quotes enclose CSV cells. With --no-quoting they are data. Default: they enclose"
+              + " cells, but TSV is rejected if a spreadsheet would not have written them.")
+  private @Nullable Boolean quoting;
 
   @Option(
       names = "--encoding",
@@ -80,8 +90,8 @@ public final class ImportCommand extends DataCommand {
   @Option(
       names = "--force",
       description =
-          "Import etcd output that is incomplete or has no values, or Consul keys of several"
-              + " namespaces.")
+          "Import the file even if data is lost, such as etcd's leases or Consul's flags, or if a"
+              + " later row looks like a header.")
   private boolean force;
 
   @Option(names = "--dry-run", description = "Only validate the file.")
@@ -138,7 +148,7 @@ public final class ImportCommand extends DataCommand {
 
   private void importFile(KvClient kv, Path file) throws IOException {
     Warnings warnings = new Warnings(force);
-    Source source = source(TextFile.of(file, encoding), warnings);
+    Source source = source(TextFile.of(file, encoding));
     Contents contents = validate(source, warnings);
     if (dryRun) {
       shell.note(name() + " is valid: " + Count.of(contents.rows(), "key"));
@@ -147,16 +157,27 @@ public final class ImportCommand extends DataCommand {
     }
   }
 
-  private Source source(TextFile file, Warnings warnings) throws IOException {
+  private Source source(TextFile file) throws IOException {
     String name = name().toLowerCase(Locale.ROOT);
     boolean isJson =
         name.matches(".*\\.(json|jsonl|ndjson)") || JSON_START.matcher(file.start()).lookingAt();
     if (delimiter == null && isJson) {
       return (rows, found) -> JsonRows.read(file, rows, found);
     }
+    boolean isProperties = name.endsWith(".properties");
+    if (delimiter == null && isProperties) {
+      throw new BadFileException(1, "the format is not supported. " + PropertiesSyntax.ADVICE);
+    }
     char separator =
-        delimiter == null ? CsvDelimiter.detect(file, warnings) : parseDelimiter(delimiter);
-    return new CsvRows(file, separator, header)::read;
+        delimiter == null
+            ? new CsvDelimiter(file, quoting, name.endsWith(".tsv")).detect()
+            : parseDelimiter(delimiter);
+    CsvRows csv = new CsvRows(file, separator, header, quoting);
+    if (!isProperties && separator != '=') {
+      return csv::read;
+    }
+    return (rows, found) ->
+        csv.read(rows.andThen(row -> PropertiesSyntax.check(row, found)), found);
   }
 
   private static char parseDelimiter(String text) {

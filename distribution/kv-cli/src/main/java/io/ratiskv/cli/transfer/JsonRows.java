@@ -108,7 +108,8 @@ final class JsonRows {
     JsonLocation at = e.getLocation() == null ? parser.currentLocation() : e.getLocation();
     String cause;
     if (e instanceof JsonEOFException) {
-      cause = "the file ends in the middle of a JSON value; it may be truncated";
+      cause =
+          "the file ends in the middle of a JSON value; it is truncated, or its export has failed. Export it again";
     } else if (e instanceof StreamConstraintsException) {
       cause = "a JSON value is too large; the limit for values is 1 MiB";
     } else {
@@ -173,7 +174,8 @@ final class JsonRows {
       hasValues |= fields.has("value");
       Row row = new Row(fields.line(), fields.base64("key"), fields.base64("value"), 0);
       if (fields.isSet("lease")) {
-        warnings.count(row, "had an etcd lease and will not expire here");
+        warnings.rejectUnlessForced(
+            row, "had an etcd lease and will not expire here", "Remove such keys");
       }
       accept(row);
     }
@@ -260,7 +262,8 @@ final class JsonRows {
     byte[] key = Row.utf8(fields.line(), fields.text("key"));
     Row row = new Row(fields.line(), key, fields.base64("value"), 0);
     if (fields.isSet("flags")) {
-      warnings.count(row, "had Consul flags, which are not imported");
+      warnings.rejectUnlessForced(
+          row, "had Consul flags, which are not imported", "Move the flags into the values");
     }
     return row;
   }

@@ -89,6 +89,14 @@ record TextFile(Path path, Charset charset) {
     return new JoinedText(Files.newBufferedReader(path, charset), delimiter);
   }
 
+  /** Returns whether the file is read as UTF-16 although it has no byte order mark. */
+  boolean isUnmarkedUtf16() throws IOException {
+    try (Reader reader = Files.newBufferedReader(path, charset)) {
+      return (charset.equals(UTF_16LE) || charset.equals(UTF_16BE))
+          && reader.read() != JoinedText.BOM;
+    }
+  }
+
   /** Returns the first characters, at most a few thousand. */
   String start() throws IOException {
     try (Reader reader = open(null)) {

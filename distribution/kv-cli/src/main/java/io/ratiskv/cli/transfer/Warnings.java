@@ -47,9 +47,21 @@ final class Warnings {
   /** Rejects the file with a {@link BadFileException}, or warns if the import is forced. */
   void rejectUnlessForced(long line, String cause, String remedy) {
     if (!isForced) {
-      throw new BadFileException(line, cause + ". " + remedy + ", or import it with --force");
+      throw new BadFileException(line, withForce(cause, remedy));
     }
     note(line, cause);
+  }
+
+  /** Rejects the file because of one key, or counts that key if the import is forced. */
+  void rejectUnlessForced(Row row, String cause, String remedy) {
+    if (!isForced) {
+      throw new BadFileException(row.line(), row.key(), withForce("a key " + cause, remedy));
+    }
+    count(row, cause);
+  }
+
+  private static String withForce(String cause, String remedy) {
+    return cause + ". " + remedy + ", or import the file with --force";
   }
 
   List<String> sentences() {

@@ -2,15 +2,14 @@ package io.ratiskv.cli.data;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.testing.Slow;
-import java.io.ByteArrayOutputStream;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,20 +24,31 @@ class ValueTest {
   }
 
   @Test
-  void anOmittedValueIsReadFromStandardInputWithAWarningIfThatWasPartlyRead(@TempDir Path directory)
+  void aValueIsReadFromAFileUnlessALoopHasStartedToReadIt(@TempDir Path directory)
       throws Exception {
     Path list = Files.writeString(directory.resolve("list"), "a\nb 2\n");
+    ValueArgument omitted = new ValueArgument(null, false, null);
     try (FileInputStream in = new FileInputStream(list.toFile())) {
-      assertThat(WriteCommands.read(null, shell(in))).asString(UTF_8).isEqualTo("a\nb 2\n");
+      assertThat(omitted.read(shell(in))).asString(UTF_8).isEqualTo("a\nb 2\n");
     }
     try (FileInputStream in = new FileInputStream(list.toFile())) {
       assertThat(in.readNBytes(2)).hasSize(2);
-      ByteArrayOutputStream err = new ByteArrayOutputStream();
-      Shell shell =
-          new Shell(
-              in, System.out, new PrintStream(err, true, UTF_8), Map.of(), false, false, "kv");
-      assertThat(WriteCommands.read(null, shell)).asString(UTF_8).isEqualTo("b 2\n");
-      assertThat(err.toString(UTF_8)).contains("VALUE is missing");
+      for (ValueArgument value : List.of(omitted, new ValueArgument("-", false, null))) {
+        assertThatThrownBy(() -> value.read(shell(in))).hasMessageContaining("VALUE is missing");
+      }
+      assertThat(in.available()).isEqualTo(4);
+    }
+  }
+
+  @Test
+  void aHyphenAfterTwoHyphensIsDataUnlessStandardInputMayBeMeant(@TempDir Path directory)
+      throws Exception {
+    Path list = Files.writeString(directory.resolve("list"), "a\nb 2\n");
+    ValueArgument hyphen = new ValueArgument("-", true, null);
+    try (FileInputStream in = new FileInputStream(list.toFile())) {
+      assertThatThrownBy(() -> hyphen.read(shell(in))).hasMessageContaining("omit VALUE");
+      assertThat(in.readNBytes(2)).hasSize(2);
+      assertThat(hyphen.read(shell(in))).asString(UTF_8).isEqualTo("-");
     }
   }
 
@@ -46,7 +56,8 @@ class ValueTest {
   @Test
   void aCommandThatConsumesThePipeOfAnEnclosingLoopPrintsAWarning() throws Exception {
     assumeThat(Path.of("/proc/self/fd")).exists();
-    String told = "VALUE is missing, so it was read from the rest of the script's input, 2 lines";
+    String told =
+        "VALUE is missing or -, so it was read from the rest of the script's input, 2 lines";
     assertThat(errors("printf 'a\\nb\\nc\\n' | while read -r key; do \"$@\"; done")).contains(told);
     assertThat(errors("printf 'a\\nb\\nc\\n' | \"$@\"")).doesNotContain("VALUE");
   }
