@@ -10,6 +10,7 @@ import io.ratiskv.cli.cluster.StatusCommand;
 import io.ratiskv.cli.config.ConfigCommand;
 import io.ratiskv.cli.config.Settings;
 import io.ratiskv.cli.connection.Endpoints;
+import io.ratiskv.cli.console.Arguments;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.PathConverter;
@@ -163,6 +164,10 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
 
   /** Runs a command and exits with its exit code. */
   public static void main(String[] arguments) {
+    System.exit(ExitCode.of(() -> runProcess(arguments)));
+  }
+
+  private static int runProcess(String[] arguments) {
     if (Boolean.getBoolean("kv.quick")) {
       new Thread(Kv::loadClient, "kv-load").start();
     } else {
@@ -173,7 +178,7 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
       EventLoops.limit();
       StandardStreams.install();
     }
-    System.exit(run(Shell.ofProcess(), arguments));
+    return run(Shell.ofProcess(), arguments);
   }
 
   /**
@@ -228,6 +233,10 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
         .setExecutionExceptionHandler(this)
         .setParameterExceptionHandler(this)
         .setExecutionStrategy(this::execute)
+        // For an exception that reaches neither handler, picocli would return 1.
+        .setExitCodeExceptionMapper(failure -> ExitCode.INTERNAL.number())
+        // Otherwise a value such as -hello would ask for help.
+        .setPosixClusteredShortOptionsAllowed(false)
         // A value may start with @, which picocli would treat as an argument file.
         .setExpandAtFiles(false);
     int exitCode = kv.execute(settings.read(kv, arguments));
@@ -274,6 +283,7 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
   }
 
   private int execute(ParseResult parsed) {
+    Arguments.check(parsed);
     // Show help even if the settings are invalid.
     Integer helped = CommandLine.executeHelpRequest(parsed);
     if (helped != null) {
@@ -364,7 +374,7 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
     Suggestion.of(unknown, names)
         .ifPresent(near -> shell.note("Did you mean '" + before + near + "'?"));
     if (isOption && command.parent() != null) {
-      shell.note("Put -- before a key or a value that starts with a hyphen");
+      shell.note("Put -- before a key or a value that starts with a hyphen, or a command to run");
     }
   }
 }
