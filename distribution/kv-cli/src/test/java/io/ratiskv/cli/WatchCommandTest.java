@@ -77,6 +77,15 @@ class WatchCommandTest {
     assertThat(watch("watch", "--from", "a/", "--to", "a/9").out()).contains("\na/1\n");
   }
 
+  @Test
+  void aLineBreakInAValueOrATabInAKeyDoesNotLookLikeAnotherChange() {
+    Run run = watch("watch", "--from", "a/", "--to", "a/8");
+    assertThat(run.out()).endsWith("a/2\tthree\na/3\tx\ty\\z\\x0d\\x0aa/2\na/\\x094\n");
+    assertThat(run.err()).containsOnlyOnce("--json");
+    assertThat(watch("watch", "--from", "a/", "--to", "a/8", "--json").out())
+        .doesNotContain("\\x0");
+  }
+
   private static final class Leader extends KvGrpc.KvImplBase {
     /** Announces itself as the leader, and ignores all further messages. */
     @Override
@@ -133,6 +142,14 @@ class WatchCommandTest {
         deletion.setPreviousVersion(1).setPreviousValue(bytes("one"));
       }
       changes.addChangesBuilder().setKey(bytes("a/2")).setValue(bytes("three")).setVersion(4);
+      if (request.getEnd().equals(bytes("a/8"))) {
+        changes
+            .addChangesBuilder()
+            .setKey(bytes("a/3"))
+            .setValue(bytes("x\ty\\z\r\na/2"))
+            .setVersion(4);
+        changes.addChangesBuilder().setKey(bytes("a/\t4")).setDeleted(true).setVersion(4);
+      }
       out.onNext(changes.build());
       out.onNext(
           WatchReply.newBuilder().setRefusal(Refusal.newBuilder().setCode(Code.DENIED)).build());
