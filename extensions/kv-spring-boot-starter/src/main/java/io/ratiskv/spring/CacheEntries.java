@@ -9,6 +9,7 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.TransactionResult;
+import java.time.Duration;
 import java.util.AbstractMap.SimpleImmutableEntry;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -34,29 +35,39 @@ import org.springframework.cache.support.NullValue;
  * </table>
  *
  * <p>Indexes exist only for cache keys that can be equal but print differently, such as sets. Such
- * an entry is valid only while an index lists it. Entries stay at their {@code toString()} so that
- * release 0.2.0, which has no index, still updates and evicts them in a rolling deployment.
+ * an entry is valid only while an index lists it.
+ *
+ * <p>An entry whose value is null is a <i>placeholder</i> for a load in progress, and reads as a
+ * miss. Every write and eviction removes it, which tells the load that its result may be stale.
  */
-record CacheEntries(KvClient kv, String prefix, Expiry expiry, JavaObjects objects) {
+record CacheEntries(KvClient kv, String prefix, Duration ttl, JavaObjects objects) {
+  /** The minimum TTL of a placeholder. The result of a load that outlasts it is not cached. */
+  private static final Duration LONGEST_LOAD = Duration.ofHours(1);
+
   /** The maximum number of distinct keys with the same fingerprint that are cached at a time. */
   private static final int MAX_INDEXED = 16;
+
+  /** The store key and version of a placeholder. */
+  record Placeholder(String name, long version) {}
 
   /**
    * The stored state of one cache key.
    *
    * @param value null if there is no readable entry
+   * @param placeholder null if there is none
    * @param versions the versions of the store keys that every write for this cache key changes: its
-   *     indexes, or else its entry
+   *     indexes and its placeholder, or else its entry
    * @param replaced the indexed entries that a write or an eviction deletes
    * @param others for each index, the entries of other cache keys that stay in it
    */
   record Lookup(
       @Nullable Object value,
+      @Nullable Placeholder placeholder,
       Map<String, Long> versions,
       Set<String> replaced,
       Map<String, List<String>> others) {
     /** The lookup for a blind write, which does not depend on the stored state. */
-    static final Lookup NONE = new Lookup(null, Map.of(), Set.of(), Map.of());
+    static final Lookup NONE = new Lookup(null, null, Map.of(), Set.of(), Map.of());
 
     void addTo(Transaction transaction) {
       versions.forEach((key, version) -> transaction.when(key, If.version(version)));
@@ -79,7 +90,11 @@ record CacheEntries(KvClient kv, String prefix, Expiry expiry, JavaObjects objec
     }
     String name = name(key);
     GetResult found = kv.get(name);
-    return new Lookup(value(key, decode(found)), Map.of(name, found.version()), Set.of(), Map.of());
+    Map.Entry<?, ?> entry = decode(found);
+    Placeholder placeholder =
+        isPlaceholder(key, entry) ? new Placeholder(name, found.version()) : null;
+    return new Lookup(
+        value(key, entry), placeholder, Map.of(name, found.version()), Set.of(), Map.of());
   }
 
   private Lookup findIndexed(Object key, List<String> indexes) {
@@ -92,6 +107,7 @@ record CacheEntries(KvClient kv, String prefix, Expiry expiry, JavaObjects objec
           others.put(index, names(list));
         });
     Object value = null;
+    Placeholder placeholder = null;
     Set<String> replaced = new HashSet<>();
     List<String> listed = others.values().stream().flatMap(List::stream).distinct().toList();
     for (Map.Entry<String, GetResult> found : getAll(listed).entrySet()) {
@@ -99,6 +115,10 @@ record CacheEntries(KvClient kv, String prefix, Expiry expiry, JavaObjects objec
       if (entry == null || key.equals(entry.getKey())) {
         replaced.add(found.getKey());
         value = value == null ? value(key, entry) : value;
+      }
+      if (isPlaceholder(key, entry)) {
+        placeholder = new Placeholder(found.getKey(), found.getValue().version());
+        versions.put(placeholder.name(), placeholder.version());
       }
     }
     for (List<String> names : others.values()) {
@@ -108,7 +128,7 @@ record CacheEntries(KvClient kv, String prefix, Expiry expiry, JavaObjects objec
         replaced.add(names.remove(0));
       }
     }
-    return new Lookup(value, versions, replaced, others);
+    return new Lookup(value, placeholder, versions, replaced, others);
   }
 
   private Map<String, GetResult> getAll(List<String> keys) {
@@ -132,7 +152,19 @@ record CacheEntries(KvClient kv, String prefix, Expiry expiry, JavaObjects objec
    * @throws RuntimeException if the key or the value cannot be serialized
    */
   byte[] encode(Object key, @Nullable Object value) {
-    Object stored = value == null ? NullValue.INSTANCE : objects.wrap(value);
+    return serialize(key, value == null ? NullValue.INSTANCE : objects.wrap(value));
+  }
+
+  /**
+   * Returns the stored form of a placeholder.
+   *
+   * @throws RuntimeException if the key cannot be serialized
+   */
+  byte[] encodePlaceholder(Object key) {
+    return serialize(key, null);
+  }
+
+  private byte[] serialize(Object key, @Nullable Object stored) {
     return objects.write(
         new SimpleImmutableEntry<>(key, stored),
         copy -> {
@@ -145,6 +177,10 @@ record CacheEntries(KvClient kv, String prefix, Expiry expiry, JavaObjects objec
 
   /** Returns a write that applies only if the lookup is still current. */
   Write write(Object key, byte[] entry, Lookup before) {
+    return write(key, entry, before, Expiry.after(ttl));
+  }
+
+  private Write write(Object key, byte[] entry, Lookup before, Expiry expiry) {
     Map<String, byte[]> values = new HashMap<>(Map.of(name(key), entry));
     before
         .others()
@@ -162,6 +198,19 @@ record CacheEntries(KvClient kv, String prefix, Expiry expiry, JavaObjects objec
         values.entrySet().stream()
             .mapToLong(put -> CacheBudget.size(put.getKey().getBytes(UTF_8), put.getValue()))
             .sum());
+  }
+
+  /** Returns the write of a placeholder. Its indexes still outlive the other entries in them. */
+  Write writePlaceholder(Object key, byte[] placeholder, Lookup before) {
+    Duration longer = ttl.compareTo(LONGEST_LOAD) > 0 ? ttl : LONGEST_LOAD;
+    return write(key, placeholder, before, Expiry.after(longer));
+  }
+
+  /** Deletes a placeholder in the background. If that fails, the next load reuses it. */
+  void discard(@Nullable Placeholder placeholder) {
+    if (placeholder != null) {
+      var unused = kv.async().delete(placeholder.name(), If.version(placeholder.version()));
+    }
   }
 
   /** Removes the entry of a key, and returns whether there was one. */
@@ -208,6 +257,10 @@ record CacheEntries(KvClient kv, String prefix, Expiry expiry, JavaObjects objec
     return found.found() && objects.read(found.value()) instanceof Map.Entry<?, ?> entry
         ? entry
         : null;
+  }
+
+  private static boolean isPlaceholder(Object key, Map.@Nullable Entry<?, ?> entry) {
+    return entry != null && entry.getValue() == null && key.equals(entry.getKey());
   }
 
   private @Nullable Object value(Object key, Map.@Nullable Entry<?, ?> entry) {

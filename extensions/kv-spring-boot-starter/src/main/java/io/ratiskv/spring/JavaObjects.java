@@ -1,5 +1,7 @@
 package io.ratiskv.spring;
 
+import static java.util.Objects.requireNonNull;
+
 import io.ratiskv.internal.ApplicationCode;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -9,7 +11,9 @@ import java.io.NotSerializableException;
 import java.io.ObjectInputStream;
 import java.io.ObjectOutputStream;
 import java.io.Serializable;
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -91,17 +95,45 @@ final class JavaObjects {
   /** Serializes an object, and passes a deserialized copy to a check that may throw. */
   byte[] write(Object object, Consumer<Object> check) {
     try {
-      ByteArrayOutputStream buffer = new ByteArrayOutputStream();
-      try (ObjectOutputStream out = new ObjectOutputStream(buffer)) {
-        out.writeObject(object);
-      }
-      byte[] bytes = buffer.toByteArray();
+      byte[] bytes = serialize(object);
       check.accept(deserialize(bytes));
       return bytes;
     } catch (Exception | StackOverflowError e) {
       ApplicationCode.restoreInterrupt(e);
       throw new IllegalArgumentException("Cannot store the object: " + describe(e), e);
     }
+  }
+
+  /** Returns bytes that change when an application's value does; none if it is not serializable. */
+  byte[] form(Object value) {
+    return serializeOrEmpty(() -> wrap(value));
+  }
+
+  /**
+   * Returns whether two {@linkplain #form forms} restore values with the same Java serialization;
+   * false if the values have none.
+   */
+  boolean haveSameContent(byte[] form, byte[] other) {
+    byte[] content = serializeOrEmpty(() -> requireNonNull(unwrap(deserialize(form))));
+    return content.length > 0
+        && Arrays.equals(content, serializeOrEmpty(() -> unwrap(deserialize(other))));
+  }
+
+  private static byte[] serializeOrEmpty(Callable<@Nullable Object> object) {
+    try {
+      return serialize(object.call());
+    } catch (Exception | StackOverflowError e) {
+      ApplicationCode.restoreInterrupt(e);
+      return new byte[0];
+    }
+  }
+
+  private static byte[] serialize(@Nullable Object object) throws IOException {
+    ByteArrayOutputStream buffer = new ByteArrayOutputStream();
+    try (ObjectOutputStream out = new ObjectOutputStream(buffer)) {
+      out.writeObject(object);
+    }
+    return buffer.toByteArray();
   }
 
   /** Deserializes an object; returns null if that fails, for example because its class changed. */

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
-import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
 
@@ -35,26 +34,11 @@ record KvFrameworkProperties(
       @Nullable Duration timeToLive,
       @DefaultValue Map<String, Duration> timesToLive,
       @Nullable DataSize maxSize) {
-    private static final Duration DEFAULT_TTL = Duration.ofMinutes(10);
-
-    @ConstructorBinding
     Cache {
       if (maxSize != null && maxSize.toBytes() < 1) {
         throw new IllegalArgumentException(
             "ratiskv.cache.max-size must be positive, got " + maxSize);
       }
-    }
-
-    Cache(@Nullable Duration timeToLive, Map<String, Duration> timesToLive) {
-      this(timeToLive, timesToLive, null);
-    }
-
-    Duration timeToLive(String cache) {
-      return timesToLive.getOrDefault(cache, timeToLive == null ? DEFAULT_TTL : timeToLive);
-    }
-
-    boolean isConfigured() {
-      return timeToLive != null || !timesToLive.isEmpty() || maxSize != null;
     }
   }
 }

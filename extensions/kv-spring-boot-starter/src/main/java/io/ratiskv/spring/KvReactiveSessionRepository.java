@@ -4,6 +4,7 @@ import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.GetResult;
 import io.ratiskv.client.If;
 import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvClient;
 import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.TransactionResult;
@@ -31,8 +32,8 @@ record KvReactiveSessionRepository(AsyncKvClient kv, SessionFormat format, Sessi
    */
   private static final Duration OUTAGE_MEMORY = Duration.ofSeconds(1);
 
-  KvReactiveSessionRepository(AsyncKvClient kv, SessionFormat format) {
-    this(kv, format, new SessionOrder());
+  KvReactiveSessionRepository(KvClient kv, SessionFormat format) {
+    this(Unchecked.view(kv).async(), format, new SessionOrder());
   }
 
   @Override
@@ -65,6 +66,7 @@ record KvReactiveSessionRepository(AsyncKvClient kv, SessionFormat format, Sessi
     if (outage != null) {
       return Mono.error(outage);
     }
+    session.detectModifications();
     Mono<Void> saving =
         session.needsWrite()
             ? write(session)

@@ -7,7 +7,8 @@ package io.ratiskv.spring;
  */
 public interface KvSerializer {
   /**
-   * Returns bytes from which {@link #deserialize} can restore the object, including its class.
+   * Returns bytes from which {@link #deserialize} can restore the object, including its class. A
+   * session detects a modified attribute by comparing these bytes.
    *
    * @throws RuntimeException if the object cannot be serialized; a cache then skips it
    */

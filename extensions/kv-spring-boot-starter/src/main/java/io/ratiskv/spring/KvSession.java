@@ -2,10 +2,8 @@ package io.ratiskv.spring;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.ReentrantLock;
@@ -17,17 +15,17 @@ import org.springframework.session.Session;
 /** A web session as one request sees it, with that request's changes. Thread-safe. */
 final class KvSession implements Session {
   /**
-   * The identity of the session as stored in the cluster.
+   * The session as stored in the cluster.
    *
    * @param version 0 if it has not been written yet
    * @param indexKey null if no user is logged in
+   * @param value empty if it has not been written yet
    */
-  record Stored(String id, long version, @Nullable String indexKey) {}
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Stored(String id, long version, @Nullable String indexKey, byte[] value) {}
 
   private final MapSession session;
-
-  /** The attributes that this request changed; a null value marks a removed attribute. */
-  private final Map<String, @Nullable Object> changes = new HashMap<>();
+  private final SessionAttributes attributes;
 
   /** Orders the saves of the blocking repository. */
   final ReentrantLock saving = new ReentrantLock();
@@ -46,8 +44,9 @@ final class KvSession implements Session {
   private @Nullable Throwable outage;
   private long outageNanos;
 
-  KvSession(MapSession session, Stored stored) {
+  KvSession(MapSession session, Stored stored, JavaObjects objects) {
     this.session = session;
+    this.attributes = new SessionAttributes(session, objects);
     this.stored = stored;
     this.revision = stored.version() == 0 ? 1 : 0;
   }
@@ -67,6 +66,22 @@ final class KvSession implements Session {
 
   synchronized long revision() {
     return revision;
+  }
+
+  /** Returns a copy of the session, with the same attribute objects. */
+  synchronized MapSession snapshot() {
+    return new MapSession(session);
+  }
+
+  synchronized Set<String> unchangedAttributes() {
+    return attributes.unchanged();
+  }
+
+  /** Counts it as a change if the request has modified an attribute's object. */
+  synchronized void detectModifications() {
+    if (attributes.detectModifications()) {
+      revision++;
+    }
   }
 
   synchronized boolean needsWrite() {
@@ -89,7 +104,7 @@ final class KvSession implements Session {
     isUsed = false;
     if (!needsWrite()) {
       isTimeoutChanged = false;
-      changes.clear();
+      attributes.written();
     }
   }
 
@@ -109,11 +124,7 @@ final class KvSession implements Session {
     if (!isTimeoutChanged) {
       session.setMaxInactiveInterval(theirs.getMaxInactiveInterval());
     }
-    session.getAttributeNames().forEach(session::removeAttribute);
-    theirs
-        .getAttributeNames()
-        .forEach(name -> session.setAttribute(name, theirs.getAttribute(name)));
-    changes.forEach(session::setAttribute);
+    attributes.merge(theirs.attributes);
   }
 
   @Override
@@ -129,9 +140,9 @@ final class KvSession implements Session {
   }
 
   @Override
-  @SuppressWarnings("TypeParameterUnusedInFormals") // inherited from the interface
+  @SuppressWarnings({"TypeParameterUnusedInFormals", "unchecked"}) // inherited from the interface
   public synchronized <T> @Nullable T getAttribute(String name) {
-    return session.getAttribute(name);
+    return (T) attributes.get(name);
   }
 
   @Override
@@ -141,9 +152,9 @@ final class KvSession implements Session {
 
   @Override
   public synchronized void setAttribute(String name, @Nullable Object value) {
-    revision++;
-    changes.put(name, value);
-    session.setAttribute(name, value);
+    if (attributes.set(name, value)) {
+      revision++;
+    }
   }
 
   @Override

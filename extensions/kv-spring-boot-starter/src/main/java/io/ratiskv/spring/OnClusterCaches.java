@@ -20,10 +20,12 @@ final class OnClusterCaches extends SpringBootCondition {
     if (enabled != null) {
       return new ConditionOutcome(enabled, "ratiskv.cache.enabled is " + enabled);
     }
+    KvFrameworkProperties.Cache cache =
+        Binder.get(environment).bindOrCreate("ratiskv.cache", KvFrameworkProperties.Cache.class);
     boolean isConfigured =
-        Binder.get(environment)
-            .bindOrCreate("ratiskv.cache", KvFrameworkProperties.Cache.class)
-            .isConfigured();
+        cache.timeToLive() != null
+            || cache.maxSize() != null
+            || new CacheTtls(cache, environment).namesAnyCache();
     return new ConditionOutcome(
         isConfigured, "there is " + (isConfigured ? "a" : "no") + " ratiskv.cache setting");
   }

@@ -3,23 +3,29 @@ package io.ratiskv.spring;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
+import static java.util.stream.Collectors.toSet;
 
-import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.BackgroundWatchListener;
 import io.ratiskv.client.Change;
 import io.ratiskv.client.ClientClosedException;
 import io.ratiskv.client.Entry;
+import io.ratiskv.client.GetResult;
 import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
+import io.ratiskv.client.Scan;
 import io.ratiskv.client.Watch;
 import io.ratiskv.internal.KeyText;
 import io.ratiskv.internal.MustStartInTime;
+import io.ratiskv.spring.KnownSessions.Event;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,8 +39,8 @@ import org.springframework.session.events.SessionExpiredEvent;
 
 /**
  * Publishes the creation, deletion and expiry of every instance's web sessions, one at a time and
- * in order. The events derive from a watch of the sessions' keys, so they include the sessions of
- * instances with an earlier release, and no session is kept in memory. Thread-safe.
+ * in order. The events derive from a watch of the sessions' keys. Each time that watch starts, a
+ * scan of the keys finds the events that it has missed. Thread-safe.
  */
 final class SessionEvents implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(SessionEvents.class);
@@ -44,17 +50,17 @@ final class SessionEvents implements SmartLifecycle {
 
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
-  private final AsyncKvClient kv;
+  private final KvClient kv;
   private final SessionFormat format;
   private final ApplicationEventPublisher events;
 
   /** Guarded by this object. */
   private @Nullable Thread follower;
 
-  /** Whether a warning about missed events was logged and the watch has not recovered yet. */
-  private volatile boolean isMissingEvents;
+  /** Whether a warning about a gap was logged and the watch has not recovered yet. */
+  private volatile boolean isInterrupted;
 
-  SessionEvents(AsyncKvClient kv, SessionFormat format, ApplicationEventPublisher events) {
+  SessionEvents(KvClient kv, SessionFormat format, ApplicationEventPublisher events) {
     this.kv = kv;
     this.format = format;
     this.events = events;
@@ -94,17 +100,18 @@ final class SessionEvents implements SmartLifecycle {
 
   /** Keeps a watch open until the thread is interrupted or the client is closed. */
   private void follow(CountDownLatch responded) {
+    KnownSessions known = new KnownSessions();
     try {
       while (true) {
-        Listener listener = new Listener(responded);
+        Listener listener = new Listener(responded, known);
         KvException why = watchUntilEnd(listener);
         if (why instanceof ClientClosedException) {
           return;
         }
-        if (!isMissingEvents) {
-          isMissingEvents = true;
+        if (!isInterrupted) {
+          isInterrupted = true;
           LOG.warn(
-              "This instance misses session events until it watches {} again: {}",
+              "Session events are delayed until this instance watches {} again: {}",
               KeyText.of(format.prefix()),
               why.getMessage());
         }
@@ -121,6 +128,8 @@ final class SessionEvents implements SmartLifecycle {
     Watch watch = kv.watchChangesWithPrevious(KeyRange.prefix(format.prefix()), "", listener);
     try (watch) {
       return listener.end.take();
+    } finally {
+      listener.isClosed = true;
     }
   }
 
@@ -128,9 +137,14 @@ final class SessionEvents implements SmartLifecycle {
     private final CountDownLatch responded;
     private final BlockingQueue<KvException> end = new ArrayBlockingQueue<>(1);
     private volatile boolean hasStarted;
+    private volatile boolean isClosed;
 
-    Listener(CountDownLatch responded) {
+    /** Passes from listener to listener, of which only one runs at a time. */
+    private final KnownSessions known;
+
+    Listener(CountDownLatch responded, KnownSessions known) {
       this.responded = responded;
+      this.known = known;
     }
 
     @Override
@@ -140,21 +154,44 @@ final class SessionEvents implements SmartLifecycle {
     public void changed(List<Change> changes) {
       changes.stream()
           .filter(change -> change.deleted() || !change.previous().found())
-          .filter(change -> format.isPossibleId(id(change)))
+          .filter(change -> format.isPossibleId(id(change.keyAsString())))
           .collect(groupingBy(Change::version, TreeMap::new, toList()))
           .values()
-          .stream()
-          .filter(transaction -> !replacesSession(transaction))
-          .flatMap(List::stream)
-          .forEach(SessionEvents.this::publish);
+          .forEach(this::applied);
+    }
+
+    private void applied(List<Change> transaction) {
+      for (Change change : transaction) {
+        boolean isNew = known.record(new Event(id(change.keyAsString()), change.deleted()));
+        if (isNew && !changesId(transaction)) {
+          publish(change);
+        }
+      }
+    }
+
+    private void catchUp() {
+      for (Event missed : known.compare(storedIds())) {
+        if (isClosed) {
+          return;
+        }
+        String id = missed.id();
+        publish(
+            missed.isEnd()
+                ? new SessionDeletedEvent(SessionEvents.this, new MapSession(id))
+                : new SessionCreatedEvent(SessionEvents.this, read(id)));
+        known.recovered(missed);
+      }
     }
 
     @Override
     public void reached(long version) {
-      hasStarted = true;
       responded.countDown();
-      if (isMissingEvents) {
-        isMissingEvents = false;
+      if (!hasStarted) {
+        catchUp();
+        hasStarted = true;
+      }
+      if (isInterrupted) {
+        isInterrupted = false;
         LOG.info("This instance receives session events again");
       }
     }
@@ -166,31 +203,45 @@ final class SessionEvents implements SmartLifecycle {
     }
   }
 
-  /**
-   * Returns whether a transaction replaces a session rather than creating or deleting one. A
-   * deletion paired with a creation is an id change, or any write by release 0.2.0.
-   */
-  private static boolean replacesSession(List<Change> transaction) {
+  /** Returns whether a transaction pairs a deletion with a creation, which is an id change. */
+  private static boolean changesId(List<Change> transaction) {
     return transaction.size() == 2 && transaction.get(0).deleted() != transaction.get(1).deleted();
   }
 
-  private String id(Change change) {
-    return change.keyAsString().substring(format.prefix().length());
+  private String id(String key) {
+    return key.substring(format.prefix().length());
+  }
+
+  private Set<String> storedIds() {
+    try (Stream<Entry> keys = kv.scan(Scan.of(KeyRange.prefix(format.prefix())).keysOnly())) {
+      return keys.map(key -> id(key.keyAsString())).filter(format::isPossibleId).collect(toSet());
+    }
+  }
+
+  private MapSession read(String id) {
+    GetResult found = kv.get(format.key(id));
+    return found.found() ? decode(id, found.value()) : new MapSession(id);
+  }
+
+  private MapSession decode(String id, byte[] value) {
+    MapSession stored = format.decode(value);
+    // If the session is unreadable, its id is enough for listeners to close its WebSockets.
+    return stored == null ? new MapSession(id) : stored;
   }
 
   private void publish(Change change) {
-    MapSession stored =
-        format.decode(change.deleted() ? change.previous().value() : change.value());
-    // If the session is unreadable, its id is enough for listeners to close its WebSockets.
-    MapSession session = stored == null ? new MapSession(id(change)) : stored;
-    AbstractSessionEvent event;
+    byte[] value = change.deleted() ? change.previous().value() : change.value();
+    MapSession session = decode(id(change.keyAsString()), value);
     if (!change.deleted()) {
-      event = new SessionCreatedEvent(this, session);
+      publish(new SessionCreatedEvent(this, session));
     } else if (change.expired()) {
-      event = new SessionExpiredEvent(this, session);
+      publish(new SessionExpiredEvent(this, session));
     } else {
-      event = new SessionDeletedEvent(this, session);
+      publish(new SessionDeletedEvent(this, session));
     }
+  }
+
+  private void publish(AbstractSessionEvent event) {
     try {
       events.publishEvent(event);
     } catch (Throwable e) {

@@ -12,6 +12,7 @@ import io.ratiskv.client.UnavailableException;
 import io.ratiskv.spring.KvSession.Stored;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import org.springframework.session.MapSession;
 import org.springframework.session.PrincipalNameIndexResolver;
@@ -39,7 +40,7 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
   KvSession create() {
     MapSession session = new MapSession();
     session.setMaxInactiveInterval(timeout);
-    return new KvSession(session, new Stored(session.getId(), 0, null));
+    return new KvSession(session, new Stored(session.getId(), 0, null, new byte[0]), objects);
   }
 
   String key(String id) {
@@ -81,7 +82,8 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
       Duration left = found.expiresAfter().orElseThrow().minus(MIN_TTL);
       session.setLastAccessedTime(Instant.now().minus(limit).plus(left));
     }
-    return new KvSession(session, new Stored(session.getId(), found.version(), indexKey(session)));
+    Stored stored = new Stored(session.getId(), found.version(), indexKey(session), found.value());
+    return new KvSession(session, stored, objects);
   }
 
   /**
@@ -125,13 +127,16 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
     private final String id;
     private final long revision;
     private final @Nullable String indexKey;
+    private final byte[] value;
     private final Transaction transaction;
 
     private Write(KvSession session) {
       this.session = session;
       this.id = session.getId();
       this.revision = session.revision();
-      this.indexKey = indexKey(session);
+      MapSession state = session.snapshot();
+      this.indexKey = indexKey(state);
+      this.value = encode(state);
       this.transaction = build();
     }
 
@@ -139,21 +144,28 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
       return transaction;
     }
 
+    private byte[] encode(MapSession state) {
+      for (String name : state.getAttributeNames()) {
+        state.setAttribute(name, objects.wrap(state.getAttribute(name)));
+      }
+      byte[] own = objects.write(state);
+      byte[] kept =
+          StoredAttributes.keep(session.unchangedAttributes(), session.stored().value(), own);
+      // As for any other write, never store what cannot be read back.
+      return Arrays.equals(kept, own) || objects.read(kept) == null ? own : kept;
+    }
+
     /**
      * Builds the write. An id change is a single transaction, which is how {@link SessionEvents}
      * recognizes it.
      */
     private Transaction build() {
-      MapSession value = new MapSession(session);
-      for (String name : value.getAttributeNames()) {
-        value.setAttribute(name, objects.wrap(value.getAttribute(name)));
-      }
       Stored before = session.stored();
       Transaction write = new Transaction().when(key(before.id()), If.version(before.version()));
       if (!before.id().equals(id)) {
         write.delete(key(before.id()));
       }
-      write.put(key(id), objects.write(value), expiry(session));
+      write.put(key(id), value, expiry(session));
       if (before.indexKey() != null && !before.indexKey().equals(indexKey)) {
         write.delete(before.indexKey());
       }
@@ -166,7 +178,7 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
     /** Records the result; returns false if another request changed or deleted the session. */
     boolean complete(TransactionResult result) {
       if (result.applied()) {
-        session.written(new Stored(id, result.version(), indexKey), revision);
+        session.written(new Stored(id, result.version(), indexKey, value), revision);
       }
       return result.applied();
     }
@@ -182,8 +194,8 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
 
   Transaction deletion(String id, GetResult found) {
     Transaction deletion = new Transaction().delete(key(id));
-    KvSession session = read(found);
-    String indexKey = session == null ? null : session.stored().indexKey();
+    MapSession session = found.found() ? decode(found.value()) : null;
+    String indexKey = session == null ? null : indexKey(session);
     return indexKey == null ? deletion : deletion.delete(indexKey);
   }
 

@@ -20,7 +20,7 @@ import org.springframework.util.ClassUtils;
 
 /** Starts the cluster of {@link AutoConfigureKvCluster}, before any bean is created. */
 final class TestClusterRegistrar implements ImportBeanDefinitionRegistrar {
-  private static final String BEAN = "ratiskvTestCluster";
+  static final String BEAN = "ratiskvTestCluster";
 
   private final ConfigurableEnvironment environment;
   private final DefaultListableBeanFactory beans;

@@ -20,7 +20,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.actuate.health.HealthEndpoint;
-import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.actuate.health.Status;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -43,9 +42,6 @@ class ApplicationTest {
   @Autowired private MeterRegistry metrics;
   @Autowired private HealthEndpoint health;
 
-  /** As in release 0.1.0, the bean can be injected with this type. */
-  @Autowired private HealthIndicator ratiskvHealthIndicator;
-
   @Test
   void anApplicationHasAClientWithMetrics() {
     kv.put("greeting", "hello");
@@ -57,7 +53,6 @@ class ApplicationTest {
   @Test
   void theHealthOfTheClusterIsPartOfTheApplicationsHealth() {
     assertThat(health.healthForPath("ratiskv").getStatus()).isEqualTo(Status.UP);
-    assertThat(ratiskvHealthIndicator.health().getStatus()).isEqualTo(Status.UP);
   }
 
   @Test

@@ -14,9 +14,9 @@ import java.io.IOException;
 import java.io.Serializable;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -61,11 +61,11 @@ class KvCacheTest {
   }
 
   private static KvCacheManager manager(String prefix, StoreUsage usage) {
-    Map<String, Duration> times = Map.of("short", Duration.ofSeconds(5));
     return new KvCacheManager(
         kv,
         prefix,
-        new KvFrameworkProperties.Cache(Duration.ofHours(1), times),
+        name -> name.equals("short") ? Duration.ofSeconds(5) : Duration.ofHours(1),
+        null,
         new JavaObjects(List.of("io.ratiskv.spring"), null),
         usage);
   }
@@ -97,7 +97,7 @@ class KvCacheTest {
   @Test
   void anEntryHasTheTtlConfiguredForItsCache() {
     cache.put("a", 1);
-    here.getCache("short").put("a", 1);
+    here.getCache("short").get("a", () -> 1);
     assertThat(kv.get("cache/products/a").expiresAfter().orElseThrow())
         .isGreaterThan(Duration.ofMinutes(59));
     assertThat(kv.get("cache/short/a").expiresAfter().orElseThrow())
@@ -162,13 +162,72 @@ class KvCacheTest {
     assertThat(cache.get(new User(2, "ben", Size.SMALL), Integer.class)).isEqualTo(2);
   }
 
-  /** Release 0.2.0 evicts by deleting only the entry at the key's {@code toString()}. */
+  static List<Arguments> keysThatAreChangedDuringALoad() {
+    List<Arguments> keys = new ArrayList<>(equalKeysThatPrintDifferently());
+    keys.add(Arguments.of("pears", "pears"));
+    return keys;
+  }
+
+  @ParameterizedTest
+  @MethodSource("keysThatAreChangedDuringALoad")
+  void anEvictionOrPutDuringASynchronizedLoadWins(Object key, Object equal) {
+    // A neighbour in the index of some keys.
+    cache.put(new User(2, "ben", Size.SMALL), 2);
+    assertLoadIsOverruled(key, () -> there.evict(equal), null);
+    assertLoadIsOverruled(key, () -> there.put(equal, "new"), "new");
+    assertLoadIsOverruled(key, () -> there.putIfAbsent(equal, "new"), "new");
+    assertLoadIsOverruled(key, () -> there.put(equal, new Object()), null);
+    assertLoadIsOverruled(key, there::clear, null);
+    assertLoadIsOverruled(key, () -> assertThat(there.get(equal)).isNull(), "old");
+  }
+
+  private void assertLoadIsOverruled(Object key, Runnable meanwhile, String expected) {
+    Supplier<String> load =
+        () -> {
+          meanwhile.run();
+          return "old";
+        };
+    assertThat(cache.get(key, load::get)).isEqualTo("old");
+    assertThat(there.get(key, String.class)).isEqualTo(expected);
+    cache.evict(key);
+    assertThat(cache.retrieve(key, () -> CompletableFuture.supplyAsync(load)).join())
+        .isEqualTo("old");
+    assertThat(there.get(key, String.class)).isEqualTo(expected);
+    cache.evict(key);
+  }
+
   @Test
-  void anEvictionByAnInstanceOfAnOlderReleaseTakesEffect() {
-    Set<String> key = new LinkedHashSet<>(List.of("b", "a"));
-    cache.put(key, "old");
-    kv.delete("cache/products/[b, a]");
-    assertThat(cache.get(key)).isNull();
+  void aWriteOfAnotherKeyInTheSameIndexDoesNotDiscardALoad() {
+    assertLoadIsOverruled(
+        new User(1, "anna", Size.SMALL), () -> there.put(new User(2, "ben", Size.SMALL), 2), "old");
+  }
+
+  @Test
+  void anAsynchronousCallAfterAnEvictionDoesNotShareAnEarlierLoad() {
+    CompletableFuture<String> slow = new CompletableFuture<>();
+    CompletableFuture<String> first = cache.retrieve("a", () -> slow);
+    await().atMost(Duration.ofMinutes(1)).until(() -> slow.getNumberOfDependents() > 0);
+    there.evict("a");
+    CompletableFuture<String> second =
+        cache.retrieve("a", () -> CompletableFuture.completedFuture("new"));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> ((KvCache) cache).count(KvCache.Event.MISS).sum() == 2);
+    slow.complete("old");
+    assertThat(first.join()).isEqualTo("old");
+    assertThat(second.join()).isEqualTo("new");
+  }
+
+  @Test
+  void aLoadThatCachesNothingLeavesNoKeyBehind() {
+    assertThat(cache.get("a", Object::new)).isNotNull();
+    assertThatThrownBy(() -> cache.get("b", () -> Integer.parseInt("none")))
+        .isInstanceOf(Cache.ValueRetrievalException.class);
+    assertThat(cache.retrieve("c", () -> CompletableFuture.failedFuture(new IOException())))
+        .failsWithin(Duration.ofMinutes(1));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> kv.count(KeyRange.prefix("cache/products/")) == 0);
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvClient;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -11,6 +12,8 @@ import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -52,6 +55,7 @@ class KvFrameworksAutoConfigurationTest {
   @AutoClose private final LogLines log = new LogLines();
 
   private final String[] settings = {
+    "spring.application.name=shop",
     "ratiskv.endpoints=" + server.endpoint(),
     "ratiskv.timeout=1h",
     "ratiskv.close-timeout=10ms",
@@ -125,7 +129,7 @@ class KvFrameworksAutoConfigurationTest {
   @Test
   void anyCacheSettingSelectsTheClusterUnlessSpringsCacheTypeIsSet() {
     WebApplicationContextRunner caching =
-        runner.withPropertyValues("ratiskv.cache.times-to-live.prices=1m");
+        runner.withPropertyValues("ratiskv.cache.times-to-live.exchange.rates=1m");
     caching.run(context -> assertThat(context).hasSingleBean(KvCacheManager.class));
     caching
         .withPropertyValues("spring.cache.type=none")
@@ -157,21 +161,63 @@ class KvFrameworksAutoConfigurationTest {
     assertThat(log.lines()).singleElement().asString().contains("sessions", "orders", "billing");
   }
 
+  /** Returns an application without a name, in which only the given feature is enabled. */
+  private WebApplicationContextRunner nameless(String feature) {
+    return new WebApplicationContextRunner()
+        .withConfiguration(STARTER)
+        .withPropertyValues(Arrays.copyOfRange(settings, 1, settings.length))
+        .withPropertyValues(
+            Stream.of("cache", "sessions", "shedlock", "locks", "metadata", "leaders")
+                .map(part -> "ratiskv." + part + ".enabled=" + part.equals(feature))
+                .toArray(String[]::new));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"cache", "sessions", "shedlock", "locks", "metadata", "leaders"})
+  void anApplicationWithoutANameDoesNotStartWithAFeatureThatStoresKeys(String feature) {
+    nameless(feature)
+        .run(
+            context ->
+                assertThat(context)
+                    .getFailure()
+                    .rootCause()
+                    .hasMessageContainingAll(
+                        "spring.application.name",
+                        "ratiskv.key-prefix=spring/",
+                        "ratiskv." + feature + ".enabled=false"));
+  }
+
   @Test
-  void onlyAnApplicationWithoutANameOrPrefixIsWarnedThatItSharesItsKeys() {
-    for (String setting : List.of("spring.application.name=shop", "ratiskv.key-prefix=spring/")) {
-      runner.withPropertyValues(setting).run(context -> assertThat(context).hasNotFailed());
+  void aWebFluxApplicationWithAnEmptyNameDoesNotStart() {
+    reactive
+        .withPropertyValues("spring.application.name=")
+        .run(
+            context ->
+                assertThat(context).getFailure().rootCause().hasMessageContaining("has no name"));
+  }
+
+  @Test
+  void anApplicationWithoutANameStartsWithAKeyPrefixOrWithOnlyTheClient() {
+    nameless("none").run(context -> assertThat(context).hasSingleBean(KvClient.class));
+    for (String prefix : List.of("spring/", "")) {
+      nameless("sessions")
+          .withPropertyValues("ratiskv.key-prefix=" + prefix)
+          .run(
+              context ->
+                  assertThat(context.getBean(SessionFormat.class).prefix())
+                      .isEqualTo(prefix + "sessions/"));
     }
-    assertThat(log.lines()).noneMatch(line -> line.startsWith("WARN"));
-    runner.run(
-        context ->
-            assertThat(context.getBean(SessionFormat.class).prefix())
-                .isEqualTo("spring/sessions/"));
-    assertThat(log.lines())
-        .filteredOn(line -> line.startsWith("WARN"))
-        .singleElement()
-        .asString()
-        .contains("spring.application.name", "ratiskv.key-prefix=spring/");
+  }
+
+  @Test
+  void anApplicationWithAnInvalidCacheTtlDoesNotStart() {
+    runner
+        .withPropertyValues("ratiskv.cache.time-to-live=0")
+        .run(
+            context ->
+                assertThat(context)
+                    .getFailure()
+                    .hasStackTraceContaining("ratiskv.cache.time-to-live must be a duration"));
   }
 
   @Test

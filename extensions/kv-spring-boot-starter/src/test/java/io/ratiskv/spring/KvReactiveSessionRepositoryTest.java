@@ -32,7 +32,7 @@ class KvReactiveSessionRepositoryTest {
   @BeforeAll
   static void start(KvClient client) {
     kv = client;
-    sessions = new KvReactiveSessionRepository(client.async(), FORMAT);
+    sessions = new KvReactiveSessionRepository(client, FORMAT);
   }
 
   private static String logIn(String user) {
@@ -61,6 +61,21 @@ class KvReactiveSessionRepositoryTest {
     servlet.save(one);
     save(two);
     assertThat(servlet.findById(id).getAttributeNames()).contains("cart", "colour");
+  }
+
+  @Test
+  void aChangeToAnObjectInAWebSessionIsSaved() {
+    var store = new SpringSessionWebSessionStore<>(sessions);
+    WebSession created = store.createWebSession().block();
+    created.getAttributes().put("cart", new ArrayList<String>());
+    created.save().block();
+    for (String item : List.of("tea", "milk")) {
+      WebSession session = store.retrieveSession(created.getId()).block();
+      session.<List<String>>getRequiredAttribute("cart").add(item);
+      session.save().block();
+    }
+    assertThat(find(created.getId()).<List<String>>getAttribute("cart"))
+        .containsExactly("tea", "milk");
   }
 
   @Test

@@ -1,21 +1,32 @@
 package io.ratiskv.spring;
 
+import static com.fasterxml.jackson.databind.DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.ratiskv.client.Expiry;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
+import java.io.Serializable;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
 import org.springframework.security.core.context.SecurityContextImpl;
+import org.springframework.session.MapSession;
 
 @Slow
 @ExtendWith(KvClusterExtension.class)
@@ -55,6 +66,201 @@ class KvSessionRepositoryTest {
     assertThat(now.getAttributeNames()).containsExactlyInAnyOrder("cart", "colour");
     assertThat((String) now.getAttribute("cart")).isEqualTo("pears");
     assertThat(now.getCreationTime()).isEqualTo(one.getCreationTime());
+  }
+
+  private static List<String> list(KvSession session, String name) {
+    return session.getAttribute(name);
+  }
+
+  /** Returns the id of a new session with the empty lists "cart" and "history". */
+  private static String newShopper(KvSessionRepository repository) {
+    KvSession session = repository.createSession();
+    session.setAttribute("cart", new ArrayList<String>());
+    session.setAttribute("history", new ArrayList<String>());
+    repository.save(session);
+    return session.getId();
+  }
+
+  @Test
+  void aChangeToAnAttributesObjectIsSavedEvenAfterAnEarlierSave() {
+    KvSession session = sessions.createSession();
+    List<String> cart = new ArrayList<>();
+    session.setAttribute("cart", cart);
+    sessions.save(session);
+    cart.add("tea");
+    sessions.save(session);
+    KvSession next = sessions.findById(session.getId());
+    list(next, "cart").add("milk");
+    sessions.save(next);
+    assertThat(list(sessions.findById(session.getId()), "cart")).containsExactly("tea", "milk");
+  }
+
+  @Test
+  void concurrentRequestsKeepEachOthersChangesToObjects() {
+    String id = newShopper(sessions);
+    KvSession one = sessions.findById(id);
+    KvSession two = sessions.findById(id);
+    list(one, "cart").add("tea");
+    // Spring MVC sets a session-scoped bean again after it was only read.
+    two.setAttribute("cart", list(two, "cart"));
+    list(two, "history").add("/home");
+    sessions.save(one);
+    sessions.save(two);
+    assertThat(list(sessions.findById(id), "cart")).containsExactly("tea");
+    assertThat(list(sessions.findById(id), "history")).containsExactly("/home");
+  }
+
+  @Test
+  void anObjectIsStillTrackedAfterAConflictWithAnotherRequest() {
+    String id = newShopper(sessions);
+    KvSession one = sessions.findById(id);
+    KvSession two = sessions.findById(id);
+    List<String> cart = list(two, "cart");
+    one.setAttribute("colour", "blue");
+    two.setAttribute("size", "small");
+    sessions.save(one);
+    sessions.save(two);
+    cart.add("tea");
+    sessions.save(two);
+    assertThat(list(sessions.findById(id), "cart")).containsExactly("tea");
+  }
+
+  @Test
+  void aChangeToAnObjectDoesNotUndoItsRemovalByAnotherRequest() {
+    String id = newShopper(sessions);
+    KvSession late = sessions.findById(id);
+    KvSession checkout = sessions.findById(id);
+    checkout.removeAttribute("cart");
+    sessions.save(checkout);
+    list(late, "cart").add("tea");
+    sessions.save(late);
+    assertThat(sessions.findById(id).getAttributeNames()).containsExactly("history");
+  }
+
+  @Test
+  void attributesKeepSharingAnObjectThatARequestModifies() {
+    KvSession session = sessions.createSession();
+    List<String> cart = new ArrayList<>();
+    session.setAttribute("cart", cart);
+    session.setAttribute("order", new ArrayList<>(List.of(cart)));
+    sessions.save(session);
+    session = sessions.findById(session.getId());
+    list(session, "order").add("express");
+    sessions.save(session);
+    session = sessions.findById(session.getId());
+    list(session, "cart").add("tea");
+    sessions.save(session);
+    assertThat(sessions.findById(session.getId()).<List<Object>>getAttribute("order"))
+        .containsExactly(List.of("tea"), "express");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void onlyAModifiedObjectCausesAWriteEvenIfTheSerializerAddsASalt(boolean isSalted) {
+    JavaObjects java = new JavaObjects(List.of(), null);
+    AtomicLong salt = new AtomicLong();
+    KvSerializer salting =
+        new KvSerializer() {
+          @Override
+          public byte[] serialize(Object value) {
+            return java.write(List.of(value, salt.incrementAndGet()));
+          }
+
+          @Override
+          public Object deserialize(byte[] bytes) {
+            return ((List<?>) java.read(bytes)).get(0);
+          }
+        };
+    JavaObjects objects = new JavaObjects(List.of(), null, isSalted ? salting : null);
+    var repository =
+        new KvSessionRepository(kv, new SessionFormat("salt/", Duration.ofMinutes(5), objects));
+    String id = newShopper(repository);
+    long version = kv.get("salt/" + id).version();
+    KvSession session = repository.findById(id);
+    assertThat(list(session, "cart")).isEmpty();
+    repository.save(session);
+    assertThat(kv.get("salt/" + id).version()).isEqualTo(version);
+    list(session, "cart").add("tea");
+    repository.save(session);
+    assertThat(list(repository.findById(id), "cart")).containsExactly("tea");
+  }
+
+  static final class CartV1 implements Serializable {
+    private static final long serialVersionUID = 1;
+    String item = "pears";
+  }
+
+  static final class CartV2 implements Serializable {
+    private static final long serialVersionUID = 1;
+    String item = "pears";
+    String coupon = "TEN";
+  }
+
+  /** Renames a class in a stored session, as if another version of it were deployed. */
+  private static void deploy(String id, String from, String to) {
+    String stored = new String(kv.get("sessions/" + id).value(), ISO_8859_1);
+    kv.put(
+        "sessions/" + id,
+        stored.replace(from, to).getBytes(ISO_8859_1),
+        Expiry.after(Duration.ofMinutes(30)));
+  }
+
+  @Test
+  void anAttributeThatARequestDidNotChangeKeepsTheFieldsThatItsClassLacks() {
+    JavaObjects objects = new JavaObjects(List.of("io.ratiskv.spring"), null);
+    var repository =
+        new KvSessionRepository(
+            kv, new SessionFormat("sessions/", Duration.ofMinutes(30), objects));
+    MapSession stored = new MapSession();
+    stored.setAttribute("cart", new CartV2());
+    kv.put("sessions/" + stored.getId(), objects.write(stored));
+    deploy(stored.getId(), "CartV2", "CartV1");
+
+    KvSession one = repository.findById(stored.getId());
+    KvSession two = repository.findById(stored.getId());
+    one.setAttribute("page", "/home");
+    repository.save(one);
+    two.setAttribute("cart", two.<CartV1>getAttribute("cart"));
+    two.setAttribute("colour", "blue");
+    repository.save(two);
+    String id = two.changeSessionId();
+    repository.save(two);
+
+    deploy(id, "CartV1", "CartV2");
+    MapSession now = (MapSession) objects.read(kv.get("sessions/" + id).value());
+    assertThat(now.<CartV2>getAttribute("cart").coupon).isEqualTo("TEN");
+    assertThat(now.getAttributeNames()).containsExactlyInAnyOrder("cart", "page", "colour");
+  }
+
+  @Test
+  void anUnchangedAttributeKeepsTheJsonPropertiesThatItsClassLacks() {
+    record Cart(String item) {}
+    JsonMapper json = JsonMapper.builder().disable(FAIL_ON_UNKNOWN_PROPERTIES).build();
+    KvSerializer carts =
+        new KvSerializer() {
+          @Override
+          public byte[] serialize(Object value) {
+            return assertDoesNotThrow(() -> json.writeValueAsBytes(value));
+          }
+
+          @Override
+          public Object deserialize(byte[] bytes) {
+            return assertDoesNotThrow(() -> json.readValue(bytes, Cart.class));
+          }
+        };
+    JavaObjects objects = new JavaObjects(List.of(), null, carts);
+    var repository =
+        new KvSessionRepository(kv, new SessionFormat("json/", Duration.ofMinutes(5), objects));
+    KvSession newer = repository.createSession();
+    newer.setAttribute("cart", Map.of("item", "pears", "coupon", "TEN"));
+    repository.save(newer);
+
+    KvSession older = repository.findById(newer.getId());
+    older.setAttribute("saved", older.<Cart>getAttribute("cart"));
+    repository.save(older);
+    assertThat(kv.get("json/" + newer.getId()).valueAsString())
+        .contains("saved")
+        .containsOnlyOnce("\"coupon\":\"TEN\"");
   }
 
   @Test

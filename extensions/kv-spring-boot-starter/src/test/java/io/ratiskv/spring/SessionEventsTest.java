@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import static org.springframework.session.FindByIndexNameSessionRepository.PRINCIPAL_NAME_INDEX_NAME;
 
 import io.ratiskv.client.KvClient;
-import io.ratiskv.client.Transaction;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import java.time.Duration;
@@ -52,7 +51,7 @@ class SessionEventsTest {
     sessions = new KvSessionRepository(kv, format);
     events =
         new SessionEvents(
-            kv.async(),
+            kv,
             format,
             event -> {
               published.add((AbstractSessionEvent) event);
@@ -116,9 +115,6 @@ class SessionEventsTest {
     sessions.save(session);
     String id = session.changeSessionId();
     sessions.save(session);
-    // Rewrite the session as release 0.2.0 does: a delete and a put in one transaction.
-    String key = format.key(id);
-    kv.commit(new Transaction().delete(key).put(key, kv.get(key).value()));
 
     sessions.deleteById(id);
     assertThat(next(SessionDeletedEvent.class, id).<String>getAttribute("cart")).isEqualTo("pears");
@@ -145,23 +141,28 @@ class SessionEventsTest {
 
   @Test
   @Slow
-  void anInstanceThatFallsBehindWarnsAndContinues() throws Exception {
+  void anInstanceThatFallsBehindStillPublishesTheLogoutsAndLoginsThatItMissed() throws Exception {
+    String older = logIn().getId();
+    events.stop();
+    start();
     CompletableFuture<Void> released = new CompletableFuture<>();
     listener = released::join;
     KvSession session = logIn();
+    String newer;
     try {
       next(SessionCreatedEvent.class, session.getId());
       for (int i = 0; i < 90; i++) {
         session.setAttribute("upload", new byte[900_000]);
         sessions.save(session);
       }
+      sessions.deleteById(older);
+      newer = logIn().getId();
     } finally {
       released.complete(null);
     }
-    await()
-        .atMost(1, MINUTES)
-        .until(() -> log.lines().stream().anyMatch(line -> line.matches("WARN .*misses.*")));
-    awaitEvents();
+    next(SessionDeletedEvent.class, older);
+    assertThat(next(SessionCreatedEvent.class, newer).getAttributeNames()).isNotEmpty();
+    assertThat(log.lines()).anyMatch(line -> line.startsWith("WARN Session events are delayed"));
     sessions.deleteById(session.getId());
     next(SessionDeletedEvent.class, session.getId());
   }

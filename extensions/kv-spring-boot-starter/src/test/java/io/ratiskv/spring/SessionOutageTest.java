@@ -124,7 +124,7 @@ class SessionOutageTest {
 
   @Test
   void aWebFluxRequestWaitsOnceAlthoughItsErrorResponseSavesTheSessionAgain() {
-    KvReactiveSessionRepository reactive = new KvReactiveSessionRepository(kv.async(), format);
+    KvReactiveSessionRepository reactive = new KvReactiveSessionRepository(kv, format);
     KvSession session = format.create();
     assertThatThrownBy(reactive.save(session).retry(1)::block).isInstanceOf(KvException.class);
     assertTimeouts(1);

@@ -19,7 +19,6 @@ import java.io.ObjectOutput;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -147,7 +146,7 @@ class SpringCallbackFailuresTest extends CallbackFailures {
     AtomicInteger published = new AtomicInteger();
     SessionEvents events =
         new SessionEvents(
-            kv.async(),
+            kv,
             format,
             event -> {
               published.incrementAndGet();
@@ -203,7 +202,8 @@ class SpringCallbackFailuresTest extends CallbackFailures {
         new KvCacheManager(
             kv,
             prefix,
-            new KvFrameworkProperties.Cache(TTL, Map.of()),
+            name -> TTL,
+            null,
             new JavaObjects(List.of(), null, serializer),
             StoreUsage.UNKNOWN);
     try {

@@ -78,6 +78,7 @@ class OneClassPathTest {
                 .web(WebApplicationType.NONE)
                 .properties(
                     "ratiskv.endpoints=" + String.join(",", cluster.endpoints()),
+                    "spring.application.name=shop",
                     "spring.grpc.server.address=127.0.0.1",
                     "spring.grpc.server.port=0")
                 .run();

@@ -7,6 +7,8 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -19,6 +21,7 @@ import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.web.server.WebSession;
 import org.springframework.web.server.session.DefaultWebSessionManager;
+import org.springframework.web.server.session.WebSessionStore;
 
 /** Tests the starter together with Spring Boot's own cache manager and WebFlux session manager. */
 @Slow
@@ -67,17 +70,21 @@ class OtherProvidersTest {
   void webFluxSessionsAreInTheCluster() {
     runner.run(
         context -> {
-          WebSession session =
-              context
-                  .getBean(DefaultWebSessionManager.class)
-                  .getSessionStore()
-                  .createWebSession()
-                  .block();
+          WebSessionStore store = context.getBean(DefaultWebSessionManager.class).getSessionStore();
+          WebSession session = store.createWebSession().block();
           session.getAttributes().put("user", "anna");
+          session.getAttributes().put("cart", new ArrayList<String>());
           session.save().block();
           assertThat(
                   context.getBean(KvClient.class).get("shop/sessions/" + session.getId()).found())
               .isTrue();
+
+          WebSession next = store.retrieveSession(session.getId()).block();
+          next.<List<String>>getRequiredAttribute("cart").add("tea");
+          next.save().block();
+          assertThat(store.retrieveSession(session.getId()).block().getAttributes())
+              .containsEntry("user", "anna")
+              .containsEntry("cart", List.of("tea"));
         });
   }
 }

@@ -39,7 +39,9 @@ class SpringBoot4ApplicationTest {
     try (ConfigurableApplicationContext application =
         new SpringApplicationBuilder(Application.class)
             .web(WebApplicationType.NONE)
-            .properties("ratiskv.endpoints=" + String.join(",", cluster.endpoints()))
+            .properties(
+                "ratiskv.endpoints=" + String.join(",", cluster.endpoints()),
+                "spring.application.name=shop")
             .run()) {
       application.getBean(KvClient.class).put("greeting", "hello");
       AsyncKvClient async = application.getBean(AsyncKvClient.class);
@@ -63,7 +65,7 @@ class SpringBoot4ApplicationTest {
             .web(WebApplicationType.NONE)
             .properties(
                 "ratiskv.endpoints=" + String.join(",", cluster.endpoints()),
-                "ratiskv.cache.time-to-live=1m",
+                "ratiskv.cache.times-to-live.fruit.prices=1m",
                 "spring.application.name=shop")
             .run()) {
       LockRegistry<?> locks = application.getBean(LockRegistry.class);
@@ -79,9 +81,11 @@ class SpringBoot4ApplicationTest {
       assertThat(application.getBean(LockProvider.class).lock(minute)).isEmpty();
       lock.unlock();
 
-      Cache prices = application.getBean(CacheManager.class).getCache("prices");
+      Cache prices = application.getBean(CacheManager.class).getCache("fruit.prices");
       assertThat(prices.get("apple", () -> 3)).isEqualTo(3);
       assertThat(prices.get("apple", Integer.class)).isEqualTo(3);
+      assertThat(kv.get("shop/cache/fruit.prices/apple").expiresAfter().orElseThrow())
+          .isLessThanOrEqualTo(Duration.ofMinutes(1));
 
       application.getBean(MetadataStore.class).put("file", "seen");
       assertThat(application.getBean(MetadataStore.class).get("file")).isEqualTo("seen");

@@ -1,0 +1,65 @@
+package io.ratiskv.spring;
+
+import java.io.IOException;
+import java.io.StreamCorruptedException;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries the stored bytes of unchanged attributes over to a session's next value. Serializing them
+ * again would erase the fields that this instance's classes do not have. The result is still one
+ * serialized {@code MapSession}.
+ */
+final class StoredAttributes {
+  private static final Logger LOG = LoggerFactory.getLogger(StoredAttributes.class);
+
+  private StoredAttributes() {}
+
+  /**
+   * Returns the session {@code next}, with the named attributes as they are in {@code stored}. An
+   * attribute that is the same in both stays in place, so it still shares its objects with others.
+   * Returns {@code next} itself if a class violates the stream format; see {@link
+   * SerialNode#parse}.
+   */
+  static byte[] keep(Set<String> names, byte[] stored, byte[] next) {
+    if (names.isEmpty()) {
+      return next;
+    }
+    try {
+      List<SerialNode> before = attributes(SerialNode.parse(stored));
+      Map<String, SerialNode> kept = new HashMap<>();
+      for (int i = 0; i < before.size(); i += 2) {
+        kept.put(before.get(i).text(), before.get(i + 1));
+      }
+      kept.keySet().retainAll(names);
+
+      SerialNode session = SerialNode.parse(next);
+      List<SerialNode> after = attributes(session);
+      for (int i = 0; i < after.size(); i += 2) {
+        SerialNode value = kept.get(after.get(i).text());
+        if (value != null && !Arrays.equals(value.toStream(), after.get(i + 1).toStream())) {
+          after.set(i + 1, value);
+        }
+      }
+      return session.toStream();
+    } catch (IOException | IndexOutOfBoundsException | StackOverflowError e) {
+      LOG.debug("Cannot separate the attributes of a session, so all are serialized again", e);
+      return next;
+    }
+  }
+
+  /** Returns a modifiable view of a session's attributes, with names and values alternating. */
+  private static List<SerialNode> attributes(SerialNode session) throws IOException {
+    for (SerialNode field : session.children) {
+      if (field.isInstanceOf(HashMap.class)) {
+        return field.children.subList(1, field.children.size());
+      }
+    }
+    throw new StreamCorruptedException("the session has no map of attributes");
+  }
+}

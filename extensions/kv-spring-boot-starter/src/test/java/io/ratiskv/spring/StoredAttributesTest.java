@@ -1,0 +1,109 @@
+package io.ratiskv.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.Externalizable;
+import java.io.IOException;
+import java.io.ObjectInput;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutput;
+import java.io.ObjectOutputStream;
+import java.io.Serializable;
+import java.math.BigDecimal;
+import java.time.DayOfWeek;
+import java.time.ZonedDateTime;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.GregorianCalendar;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.session.MapSession;
+
+class StoredAttributesTest {
+  private static final JavaObjects OBJECTS = new JavaObjects(List.of("io.ratiskv.spring"), null);
+
+  record Line(String item, char unit, short count, double price, boolean isGift)
+      implements Serializable {}
+
+  public static final class External implements Externalizable {
+    private static final long serialVersionUID = 1;
+
+    public External() {}
+
+    @Override
+    public void writeExternal(ObjectOutput out) throws IOException {
+      out.write(new byte[2_000]);
+      out.writeObject("text");
+    }
+
+    @Override
+    public void readExternal(ObjectInput in) {}
+  }
+
+  /** Omits its field from the stream, against the specification. */
+  static final class Irregular implements Serializable {
+    private static final long serialVersionUID = 1;
+    int number = 7;
+
+    private void writeObject(ObjectOutputStream out) throws IOException {
+      out.writeInt(number);
+    }
+
+    private void readObject(ObjectInputStream in) throws IOException {
+      number = in.readInt();
+    }
+  }
+
+  static List<Object> values() throws IOException {
+    List<Object> cyclic = new ArrayList<>();
+    cyclic.add(cyclic);
+    List<Object> values = new ArrayList<>(JavaObjectsTest.ordinaryObjects());
+    values.addAll(
+        List.of(
+            "x".repeat(70_000),
+            new Line("tea", 'g', (short) 2, 1.5, true),
+            new External(),
+            List.of(new long[][] {{1}, null}, new float[3], new String[] {"a", "a"}, String.class),
+            Map.of(DayOfWeek.MONDAY, EnumSet.of(DayOfWeek.MONDAY)),
+            new ConcurrentHashMap<>(Map.of(1, new TreeMap<>(Map.of("a", BigDecimal.TEN)))),
+            new GregorianCalendar(2020, 1, 1),
+            ZonedDateTime.parse("2020-02-01T00:00+01:00[Europe/Paris]"),
+            new StringBuilder("text"),
+            cyclic));
+    return values;
+  }
+
+  private static byte[] session(Map<String, Object> attributes) {
+    MapSession session = new MapSession();
+    attributes.forEach(session::setAttribute);
+    return OBJECTS.write(session);
+  }
+
+  @ParameterizedTest(name = "{index}")
+  @MethodSource("values")
+  void anAttributeKeepsItsBytesAtAnotherPositionInTheStream(Object value) throws IOException {
+    byte[] stored = session(Map.of("a", List.of("removed", "text"), "b", value));
+    assertThat(SerialNode.parse(stored).toStream()).isEqualTo(stored);
+
+    byte[] next = session(Map.of("b", "lossy", "c", List.of("lossy", "text")));
+    MapSession kept = (MapSession) OBJECTS.read(StoredAttributes.keep(Set.of("b"), stored, next));
+
+    assertThat(kept.getAttributeNames()).containsExactlyInAnyOrder("b", "c");
+    assertThat(kept.<List<String>>getAttribute("c")).containsExactly("lossy", "text");
+    assertThat(OBJECTS.form(kept.getAttribute("b")))
+        .isEqualTo(OBJECTS.form(((MapSession) OBJECTS.read(stored)).getAttribute("b")));
+  }
+
+  @Test
+  void aSessionWithAClassThatViolatesTheStreamFormatIsStillWritten() {
+    byte[] stored = session(Map.of("a", new Irregular()));
+    byte[] next = session(Map.of("a", new Irregular(), "b", "new"));
+    assertThat(StoredAttributes.keep(Set.of("a"), stored, next)).isEqualTo(next);
+  }
+}
