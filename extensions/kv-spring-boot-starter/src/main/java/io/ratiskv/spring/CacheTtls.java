@@ -1,5 +1,9 @@
 package io.ratiskv.spring;
 
+import org.springframework.boot.context.properties.bind.handler.IgnoreErrorsBindHandler;
+import org.springframework.boot.context.properties.bind.Bindable;
+import org.springframework.boot.context.properties.bind.Binder;
+import java.util.Map;
 import io.ratiskv.client.Expiry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,7 +27,7 @@ final class CacheTtls {
   private static final Duration DEFAULT = Duration.ofMinutes(10);
 
   private static final Pattern PROPERTY =
-      Pattern.compile("(?i)ratiskv\\.cache\\.times[-_]?to[-_]?live(?:\\.?\\[(.+)]|\\.(.+))");
+      Pattern.compile("(?i)ratiskv\\.cache\\.times[-_]?to[-_]?live(?:\\.?\\[(.+)]|\\.(.+))?");
   private static final Pattern VARIABLE = Pattern.compile("(?i)RATISKV_CACHE_TIMES_?TO_?LIVE_(.+)");
 
   private record Setting(Predicate<String> appliesTo, Duration ttl) {}
@@ -45,8 +49,12 @@ final class CacheTtls {
       }
     }
     // The binder knows further spellings, such as variables with an application's own prefix.
-    bound
-        .timesToLive()
+    Binder.get(environment)
+        .bind(
+            "ratiskv.cache.times-to-live",
+            Bindable.mapOf(String.class, Duration.class),
+            new IgnoreErrorsBindHandler())
+        .orElse(Map.of())
         .forEach(
             (name, ttl) ->
                 add("ratiskv.cache.times-to-live." + name, name::equals, ttl.toString()));
@@ -57,19 +65,25 @@ final class CacheTtls {
   private void read(PropertySource<?> source, String property, Environment environment) {
     Matcher exact = PROPERTY.matcher(property);
     Matcher variable = VARIABLE.matcher(property);
-    Predicate<String> appliesTo;
-    if (exact.matches()) {
-      appliesTo = (exact.group(1) != null ? exact.group(1) : exact.group(2))::equals;
-    } else if (source instanceof SystemEnvironmentPropertySource && variable.matches()) {
-      String name = alphanumeric(variable.group(1));
-      appliesTo = cache -> alphanumeric(cache).equalsIgnoreCase(name);
-    } else {
+    boolean isVariable = source instanceof SystemEnvironmentPropertySource && variable.matches();
+    Object value = isVariable || exact.matches() ? source.getProperty(property) : null;
+    String ttl = value == null ? "" : environment.resolvePlaceholders(value.toString()).strip();
+    if (ttl.isEmpty()) {
       return;
     }
-    Object value = source.getProperty(property);
-    String ttl = value == null ? "" : environment.resolvePlaceholders(value.toString()).strip();
-    if (!ttl.isEmpty()) {
-      add(property, appliesTo, ttl);
+    if (isVariable) {
+      String name = alphanumeric(variable.group(1));
+      add(property, cache -> alphanumeric(cache).equalsIgnoreCase(name), ttl);
+      return;
+    }
+    String name = exact.group(1) != null ? exact.group(1) : exact.group(2);
+    if (name == null) {
+      throw new IllegalArgumentException(
+          property + " must be followed by a cache's name; for all caches, set time-to-live");
+    }
+    // An overridden value does not have to be valid.
+    if (settings.stream().noneMatch(earlier -> earlier.appliesTo.test(name))) {
+      add(property, name::equals, ttl);
     }
   }
 

@@ -26,13 +26,11 @@ record KvFrameworkProperties(
    * Caches for Spring's caching annotations.
    *
    * @param timeToLive TTL of cache entries. The default is 10 minutes.
-   * @param timesToLive TTLs of individual caches, by name.
    * @param maxSize Size limit of all caches of the application together. The default is a quarter
    *     of the store's limit.
    */
   record Cache(
       @Nullable Duration timeToLive,
-      @DefaultValue Map<String, Duration> timesToLive,
       @Nullable DataSize maxSize) {
     Cache {
       if (maxSize != null && maxSize.toBytes() < 1) {

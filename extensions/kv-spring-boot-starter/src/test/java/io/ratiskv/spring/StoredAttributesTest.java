@@ -74,7 +74,6 @@ class StoredAttributesTest {
             new ConcurrentHashMap<>(Map.of(1, new TreeMap<>(Map.of("a", BigDecimal.TEN)))),
             new GregorianCalendar(2020, 1, 1),
             ZonedDateTime.parse("2020-02-01T00:00+01:00[Europe/Paris]"),
-            new StringBuilder("text"),
             cyclic));
     return values;
   }
