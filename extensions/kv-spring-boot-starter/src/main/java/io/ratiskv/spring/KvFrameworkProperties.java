@@ -2,7 +2,6 @@ package io.ratiskv.spring;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -29,9 +28,7 @@ record KvFrameworkProperties(
    * @param maxSize Size limit of all caches of the application together. The default is a quarter
    *     of the store's limit.
    */
-  record Cache(
-      @Nullable Duration timeToLive,
-      @Nullable DataSize maxSize) {
+  record Cache(@Nullable Duration timeToLive, @Nullable DataSize maxSize) {
     Cache {
       if (maxSize != null && maxSize.toBytes() < 1) {
         throw new IllegalArgumentException(

@@ -84,7 +84,8 @@ class CacheTtlsTest {
     CacheTtls ttls =
         read(
             Map.of("RATISKV_CACHE_TIMESTOLIVE_EXCHANGE_RATES", "5s"),
-            Map.of(TTL + ".exchangeRates", "${unset}", TTL + ".prices", "${short}", "short", 2_000));
+            Map.of(
+                TTL + ".exchangeRates", "${unset}", TTL + ".prices", "${short}", "short", 2_000));
     assertThat(ttls.of("exchangeRates")).hasSeconds(5);
     assertThat(ttls.of("exchange.rates")).hasSeconds(5);
     assertThat(ttls.of("prices")).hasSeconds(2);

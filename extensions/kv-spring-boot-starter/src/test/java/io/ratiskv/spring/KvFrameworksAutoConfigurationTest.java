@@ -84,8 +84,7 @@ class KvFrameworksAutoConfigurationTest {
               assertThat(log.lines()).noneMatch(line -> line.contains("does not provide"));
               assertThat(context.getBean(SessionEvents.class).isRunning()).isTrue();
               assertThat(context).hasSingleBean(SessionOutageFilter.class);
-              assertThat(context.getBean(KvLeaderEvents.class).isRunning())
-                  .isTrue();
+              assertThat(context.getBean(KvLeaderEvents.class).isRunning()).isTrue();
               assertThat(
                       context
                           .getBean(SessionRepository.class)
