@@ -2,10 +2,8 @@ package io.ratiskv.spring;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
-import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.util.unit.DataSize;
 
@@ -27,34 +25,15 @@ record KvFrameworkProperties(
    * Caches for Spring's caching annotations.
    *
    * @param timeToLive TTL of cache entries. The default is 10 minutes.
-   * @param timesToLive TTLs of individual caches, by name.
    * @param maxSize Size limit of all caches of the application together. The default is a quarter
    *     of the store's limit.
    */
-  record Cache(
-      @Nullable Duration timeToLive,
-      @DefaultValue Map<String, Duration> timesToLive,
-      @Nullable DataSize maxSize) {
-    private static final Duration DEFAULT_TTL = Duration.ofMinutes(10);
-
-    @ConstructorBinding
+  record Cache(@Nullable Duration timeToLive, @Nullable DataSize maxSize) {
     Cache {
       if (maxSize != null && maxSize.toBytes() < 1) {
         throw new IllegalArgumentException(
             "ratiskv.cache.max-size must be positive, got " + maxSize);
       }
-    }
-
-    Cache(@Nullable Duration timeToLive, Map<String, Duration> timesToLive) {
-      this(timeToLive, timesToLive, null);
-    }
-
-    Duration timeToLive(String cache) {
-      return timesToLive.getOrDefault(cache, timeToLive == null ? DEFAULT_TTL : timeToLive);
-    }
-
-    boolean isConfigured() {
-      return timeToLive != null || !timesToLive.isEmpty() || maxSize != null;
     }
   }
 }
