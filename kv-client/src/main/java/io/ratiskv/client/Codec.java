@@ -25,6 +25,19 @@ public interface Codec<T> {
   byte[] encode(T value);
 
   /**
+   * Returns the bytes with which an object replaces a stored value that the writer has read. The
+   * JSON codecs keep the stored properties that the object's class does not know, and a codec that
+   * wraps one should delegate this method too. By default, it returns {@link #encode}.
+   *
+   * @param stored the bytes that are replaced, which this codec may be unable to decode
+   * @throws IllegalArgumentException if the object cannot be encoded, or if a part of the stored
+   *     value that it does not represent would be lost
+   */
+  default byte[] encodeUpdate(T value, byte[] stored) {
+    return encode(value);
+  }
+
+  /**
    * Returns the object that the bytes represent. To decode stored data, call {@link #decode(byte[],
    * String)}, whose exception names the key.
    *
@@ -57,7 +70,7 @@ public interface Codec<T> {
    */
   static <T> Codec<T> of(
       Class<T> type, Function<? super T, byte[]> encoder, Function<byte[], ? extends T> decoder) {
-    return new FunctionCodec<>(type.getTypeName(), /* isNumberAsText= */ false, encoder, decoder);
+    return new FunctionCodec<>(type.getTypeName(), encoder, decoder);
   }
 
   /**
@@ -124,7 +137,6 @@ public interface Codec<T> {
     Class<?> wrapper = MethodType.methodType(type).wrap().returnType();
     return new FunctionCodec<>(
         wrapper.getTypeName(),
-        Number.class.isAssignableFrom(wrapper),
         value -> Calls.utf8(wrapper.cast(value).toString(), "string"),
         bytes -> parser.apply(text(bytes)));
   }

@@ -74,17 +74,22 @@ public final class Entry {
 
   /**
    * Returns the TTL that the key had left when the scan started; for a key with a lease, that of
-   * the lease. Empty if the key never expires, or if {@link #isExpiryKnown} is false.
+   * the lease. Empty if the key never expires.
+   *
+   * @throws IllegalStateException if {@link #isExpiryKnown} is false
    */
   public Optional<Duration> expiresAfter() {
+    if (!isExpiryKnown()) {
+      throw GetResult.unknownExpiry();
+    }
     return expiresAfterMillis > 0
         ? Optional.of(Duration.ofMillis(expiresAfterMillis))
         : Optional.empty();
   }
 
   /**
-   * Returns whether the server reported the key's expiry. Servers do so in scans since release
-   * 0.3.0, but not in watches.
+   * Returns whether the key's expiry is known. A client's scan reports it, but a transaction, a
+   * mirror or a watch does not.
    */
   public boolean isExpiryKnown() {
     return expiresAfterMillis != UNKNOWN_EXPIRY;

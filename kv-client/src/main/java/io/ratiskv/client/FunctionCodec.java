@@ -6,10 +6,7 @@ import java.util.function.Function;
 
 /** A codec that delegates to two functions. */
 record FunctionCodec<T>(
-    String typeName,
-    boolean isNumberAsText,
-    Function<? super T, byte[]> encoder,
-    Function<byte[], ? extends T> decoder)
+    String typeName, Function<? super T, byte[]> encoder, Function<byte[], ? extends T> decoder)
     implements Codec<T> {
   FunctionCodec {
     requireNonNull(encoder, "encoder");

@@ -1,24 +1,14 @@
 package io.ratiskv.client;
 
-import io.ratiskv.internal.ClientLog;
 import io.ratiskv.internal.KeyText;
 import io.ratiskv.protocol.Limits;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** Translates the leading components of a map's keys into positions among the stored keys. */
 final class MapBounds {
-  private static final ClientLog LOG = ClientLog.of(KvMap.class);
-
-  /** An application may have a map for each of its tenants. */
-  private static final int MAX_WARNINGS = 100;
-
-  private static final Set<ByteString> WARNED_PREFIXES = new HashSet<>();
-
   private static final ByteString SEPARATOR =
       ByteString.copyFrom(new byte[] {OrderedCodec.SEPARATOR});
 
@@ -63,7 +53,7 @@ final class MapBounds {
     if (store.keyCodec() instanceof OrderedCodec<K> codec) {
       suffix = codec.encodeLeading(leading);
     } else if (leading.size() == 1) {
-      warnIfMisordered(store);
+      checkOrder(store);
       suffix = encodeWhole(store.keyCodec(), leading.get(0));
     } else {
       throw noComponents(store);
@@ -102,22 +92,35 @@ final class MapBounds {
             .formatted(KeyText.quote(store.range().from())));
   }
 
-  /** Warns, once for each prefix, if the keys are numbers that sort as text. */
-  static void warnIfMisordered(MapStore<?, ?> store) {
-    ByteString prefix = store.range().from();
-    if (store.keyCodec() instanceof FunctionCodec<?> codec
-        && codec.isNumberAsText()
-        && isFirstWarning(prefix)) {
-      LOG.warn(
-          "A scan of the map {} depends on the order of its keys, but they sort as text, where"
-              + " 10 precedes 9. For numeric order, copy the entries to a map with another prefix"
-              + " and the key codec Codec.ordered({}.class)",
-          KeyText.quote(prefix),
-          codec.typeName().replace("java.lang.", ""));
+  /** Rejects a scan that depends on the order of the keys if they are numbers that sort as text. */
+  static void checkOrder(MapStore<?, ?> store) {
+    if (store.hasNumbersAsTextKeys()) {
+      throw new IllegalArgumentException(
+          ("a scan of the map %s cannot have a bound, a direction or a limit, because its keys are"
+                  + " numbers that sort as text, where 10 precedes 9. For numeric order, copy the"
+                  + " entries to a map with another prefix and the key codec Codec.ordered(%s.class)."
+                  + " If the order of the text will do, use page(), or Codec.strings() for the keys")
+              .formatted(
+                  KeyText.quote(store.range().from()),
+                  store.keyCodec().typeName().replace("java.lang.", "")));
     }
   }
 
-  private static synchronized boolean isFirstWarning(ByteString prefix) {
-    return WARNED_PREFIXES.size() < MAX_WARNINGS && WARNED_PREFIXES.add(prefix);
+  /** Tries the codec on 9 and 10, which also reveals a JSON codec or the application's own. */
+  static <K> boolean sortsNumbersAsText(Codec<K> codec) {
+    if (codec instanceof OrderedCodec) {
+      return false;
+    }
+    try {
+      K nine = codec.decode(new byte[] {'9'}, "9");
+      K ten = codec.decode(new byte[] {'1', '0'}, "10");
+      return nine instanceof Number lower
+          && ten instanceof Number higher
+          && lower.intValue() == 9
+          && higher.intValue() == 10
+          && Arrays.compareUnsigned(codec.encode(nine), codec.encode(ten)) > 0;
+    } catch (DecodingException | IllegalArgumentException e) {
+      return false;
+    }
   }
 }

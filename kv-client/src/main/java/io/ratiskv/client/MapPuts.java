@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -29,11 +28,11 @@ final class MapPuts {
 
   private final Map<ByteString, Previous> inFlight = new ConcurrentHashMap<>();
 
-  /** Returns the decoded previous value. If decoding throws, nothing is written. */
+  /** Returns the decoded previous value. If the codec throws, nothing is written. */
   <V> @Nullable V put(
       Calls calls,
       byte[] name,
-      Supplier<byte[]> encoder,
+      Function<GetResult, byte[]> encoder,
       Expiry expiry,
       Function<GetResult, @Nullable V> decoder) {
     ByteString key = ByteString.copyFrom(name);
@@ -47,8 +46,10 @@ final class MapPuts {
         boolean reads = expected == null || !pipelines;
         Previous previous = expected == null || reads ? read(deadline, name) : expected;
         V before;
+        byte[] value;
         try {
           before = decoder.apply(previous.value);
+          value = encoder.apply(previous.value).clone();
         } catch (Throwable e) {
           if (reads) {
             throw e;
@@ -57,7 +58,6 @@ final class MapPuts {
           // The expected value may never be stored, so read the real one.
           continue;
         }
-        byte[] value = encoder.get().clone();
         if (!hasWaited && contention.giveWay(used)) {
           continue;
         }

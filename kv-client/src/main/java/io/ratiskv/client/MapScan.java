@@ -24,6 +24,11 @@ import org.jspecify.annotations.Nullable;
  * consistent state. In a transaction, a scan that reaches its limit does not conflict with changes
  * beyond the entries that it has read.
  *
+ * <p>If the keys are numbers that sort as text, as with {@link Codec#longs}, the methods that
+ * depend on their order throw {@link IllegalArgumentException}: {@link #from}, {@link #until},
+ * {@link #after}, {@link #descending}, {@link #limit} and {@link #first}. {@link KvMap#page} still
+ * works.
+ *
  * @param <K> the type of the keys
  * @param <V> the type of the values
  */
@@ -94,7 +99,7 @@ public final class MapScan<K, V> {
 
   /** Returns this scan in descending key order. */
   public MapScan<K, V> descending() {
-    MapBounds.warnIfMisordered(store);
+    MapBounds.checkOrder(store);
     return with(scan.descending());
   }
 
@@ -104,6 +109,7 @@ public final class MapScan<K, V> {
    * @param key the last key of the previous page, which need not exist; null for the first page
    */
   public MapScan<K, V> after(@Nullable K key) {
+    MapBounds.checkOrder(store);
     return with(scan.after(key == null ? new byte[0] : store.encodeKey(key)));
   }
 
@@ -113,7 +119,7 @@ public final class MapScan<K, V> {
    * @param entries at least 1
    */
   public MapScan<K, V> limit(long entries) {
-    MapBounds.warnIfMisordered(store);
+    MapBounds.checkOrder(store);
     return with(scan.limit(entries));
   }
 

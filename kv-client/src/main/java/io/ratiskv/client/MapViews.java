@@ -1,6 +1,7 @@
 package io.ratiskv.client;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.toSet;
 
 import java.util.AbstractCollection;
 import java.util.AbstractMap;
@@ -11,10 +12,13 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Objects;
+import java.util.Set;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.com.google.common.base.Suppliers;
 import org.jspecify.annotations.Nullable;
 
 /** The collection views of a {@link KvMap}. */
@@ -28,6 +32,21 @@ final class MapViews {
   /** Returns the entries of a map as they are stored. */
   static Iterable<Entry> stored(MapStore<?, ?> store, boolean keysOnly) {
     return () -> new Pages<>(store, keysOnly, entry -> entry);
+  }
+
+  /**
+   * Returns a test for membership that also finds an element by its encoding, as {@link
+   * MapStore#matches} does. Not thread-safe.
+   *
+   * @param encoder returns null for an object that cannot be an element of the view
+   */
+  private static Predicate<Object> memberOf(
+      Collection<?> elements, Function<@Nullable Object, @Nullable Object> encoder) {
+    requireNonNull(elements, "elements");
+    Supplier<Set<Object>> encoded =
+        Suppliers.memoize(
+            () -> elements.stream().map(encoder).filter(Objects::nonNull).collect(toSet()));
+    return element -> elements.contains(element) || encoded.get().contains(encoder.apply(element));
   }
 
   private abstract static class SetView<K, V, T> extends AbstractSet<T> {
@@ -54,6 +73,9 @@ final class MapViews {
       map.clear();
     }
 
+    /** Returns what stands for an element in {@link MapViews#memberOf}. */
+    abstract @Nullable Object asEncoded(@Nullable Object element);
+
     /** Adds the removal of an element to a batch. */
     abstract void removeIn(MapBatch batch, Object element);
 
@@ -61,7 +83,7 @@ final class MapViews {
     @Override
     public boolean removeAll(Collection<?> elements) {
       if (elements.size() >= size()) {
-        return removeIf(elements::contains);
+        return removeIf(memberOf(elements, this::asEncoded));
       }
       try (MapBatch batch = store.batch(Expiry.never())) {
         elements.forEach(element -> removeIn(batch, element));
@@ -71,8 +93,7 @@ final class MapViews {
 
     @Override
     public boolean retainAll(Collection<?> elements) {
-      requireNonNull(elements, "elements");
-      return removeIf(element -> !elements.contains(element));
+      return removeIf(memberOf(elements, this::asEncoded).negate());
     }
 
     @Override
@@ -89,6 +110,11 @@ final class MapViews {
     @Override
     public Iterator<K> iterator() {
       return new Pages<>(store, true, entry -> store.decodeKey(entry.key()));
+    }
+
+    @Override
+    @Nullable Object asEncoded(@Nullable Object key) {
+      return store.keyAsEncoded(key);
     }
 
     @Override
@@ -136,11 +162,21 @@ final class MapViews {
     }
 
     @Override
+    @Nullable Object asEncoded(@Nullable Object object) {
+      if (!(object instanceof Map.Entry<?, ?> entry)) {
+        return null;
+      }
+      Object key = store.keyAsEncoded(entry.getKey());
+      Object value = store.valueAsEncoded(entry.getValue());
+      return key == null || value == null ? null : Map.entry(key, value);
+    }
+
+    @Override
     public boolean contains(Object object) {
       return object instanceof Map.Entry<?, ?> entry
           && entry.getKey() != null
           && entry.getValue() != null
-          && Objects.deepEquals(entry.getValue(), map.get(entry.getKey()));
+          && store.matches(entry.getValue(), map.get(entry.getKey()));
     }
 
     @Override
@@ -160,7 +196,7 @@ final class MapViews {
         Object value = entry.getValue();
         byte[] name = store.encodeKey(key);
         GetResult found = store.read(key);
-        if (Objects.deepEquals(value, store.decodeValue(name, found))) {
+        if (store.matches(value, store.decodeValue(name, found))) {
           batch.writeIf(found.version(), name, null, () -> map.remove(key, value));
         }
       }
@@ -181,7 +217,7 @@ final class MapViews {
             Predicate<@Nullable V> still =
                 value ->
                     value != null
-                        && (Objects.deepEquals(value, entry.getValue())
+                        && (store.matches(entry.getValue(), value)
                             || filter.test(Map.entry(entry.getKey(), value)));
             batch.writeIf(
                 stored.version(),
@@ -225,6 +261,26 @@ final class MapViews {
     }
 
     @Override
+    public boolean contains(@Nullable Object value) {
+      return value != null && map.containsValue(value);
+    }
+
+    @Override
+    public boolean remove(@Nullable Object value) {
+      if (value == null) {
+        return false;
+      }
+      Predicate<@Nullable V> matches = each -> store.matches(value, each);
+      for (Entry stored : stored(store, false)) {
+        if (matches.test(store.decodeValue(stored))
+            && store.updateStored(stored.key(), matches, old -> null, Expiry.never()).matched()) {
+          return true;
+        }
+      }
+      return false;
+    }
+
+    @Override
     public boolean removeIf(Predicate<? super V> filter) {
       requireNonNull(filter, "filter");
       return map.entrySet().removeIf(entry -> filter.test(entry.getValue()));
@@ -232,14 +288,12 @@ final class MapViews {
 
     @Override
     public boolean removeAll(Collection<?> elements) {
-      requireNonNull(elements, "elements");
-      return removeIf(elements::contains);
+      return removeIf(memberOf(elements, store::valueAsEncoded));
     }
 
     @Override
     public boolean retainAll(Collection<?> elements) {
-      requireNonNull(elements, "elements");
-      return removeIf(element -> !elements.contains(element));
+      return removeIf(memberOf(elements, store::valueAsEncoded).negate());
     }
 
     @Override
@@ -251,19 +305,26 @@ final class MapViews {
   @SuppressWarnings("serial") // Serializable only by inheritance.
   private static final class WriteThrough<K, V> extends AbstractMap.SimpleEntry<K, V> {
     private final MapStore<K, V> store;
-    private final byte[] name;
+    private final Entry stored;
     private final Expiry expiry;
 
     WriteThrough(MapStore<K, V> store, Entry stored, Expiry expiry) {
       super(store.decodeKey(stored.key()), store.decodeValue(stored));
       this.store = store;
-      this.name = stored.key();
+      this.stored = stored;
       this.expiry = expiry;
     }
 
     @Override
     public V setValue(V value) {
-      store.writeStored(name, value, expiry);
+      byte[] name = stored.key();
+      try (MapBatch batch = store.batch(expiry)) {
+        batch.writeIf(
+            stored.version(),
+            name,
+            store.encodeUpdate(value, stored.valueBytes()),
+            () -> store.updateStored(name, Objects::nonNull, old -> value, expiry).matched());
+      }
       return super.setValue(value);
     }
   }

@@ -47,11 +47,13 @@ public sealed class ReadMap<K, V> permits TxMap {
 
   /**
    * Returns the entries from one key (inclusive) to another (exclusive), in the order of the
-   * <em>encoded</em> keys; see {@link ReadView#scan(Scan)}. Numbers need {@link Codec#ordered}:
-   * with {@link Codec#longs}, 10 precedes 9, and the first such scan logs a warning.
+   * <em>encoded</em> keys; see {@link ReadView#scan(Scan)}.
+   *
+   * @throws IllegalArgumentException if the keys are numbers that sort as text, as with {@link
+   *     Codec#longs}; use {@link Codec#ordered}
    */
   public List<Map.Entry<K, V>> scan(K from, K end) {
-    MapBounds.warnIfMisordered(store);
+    MapBounds.checkOrder(store);
     return store.decode(view.scan(KeyRange.of(store.encodeKey(from), store.encodeKey(end))));
   }
 

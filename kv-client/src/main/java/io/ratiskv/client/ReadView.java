@@ -5,8 +5,8 @@ import java.util.stream.Stream;
 
 /**
  * Reads that all show one state of the cluster. A method that only reads can take this type, and
- * then works in both {@link KvClient#transact} and {@link KvClient#read}. The results report no
- * expiry. Strings are encoded as UTF-8.
+ * then works in both {@link KvClient#transact} and {@link KvClient#read}. The results do not know a
+ * key's {@linkplain GetResult#expiresAfter expiry}. Strings are encoded as UTF-8.
  */
 public sealed interface ReadView permits Tx, LeaderReadView {
   /**

@@ -47,7 +47,7 @@ public final class TransactionResult {
         numbers.add(1L);
       }
     }
-    result.getValuesList().forEach(value -> values.add(new GetResult(value)));
+    result.getValuesList().forEach(value -> values.add(GetResult.withUnknownExpiry(value)));
   }
 
   /** Returns whether all conditions held. */

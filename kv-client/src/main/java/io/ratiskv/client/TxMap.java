@@ -11,18 +11,25 @@ package io.ratiskv.client;
 public final class TxMap<K, V> extends ReadMap<K, V> {
   private final Tx tx;
   private final MapStore<K, V> store;
-  private final Expiry expiry;
+  private final Expiry putExpiry;
+  private final Expiry updateExpiry;
 
-  TxMap(Tx tx, MapStore<K, V> store, Expiry expiry) {
+  TxMap(Tx tx, MapStore<K, V> store, Expiry putExpiry, Expiry updateExpiry) {
     super(tx, store);
     this.tx = tx;
     this.store = store;
-    this.expiry = expiry;
+    this.putExpiry = putExpiry;
+    this.updateExpiry = updateExpiry;
   }
 
-  /** Sets a value, with the map's {@linkplain KvMap#withExpiry expiry}. Does not read the key. */
+  /**
+   * Sets a value, and replaces the entry's expiry with {@linkplain KvMap#withExpiry the map's}.
+   * Does not read the key. If the transaction has read or written its value, and has not deleted it
+   * since, the {@linkplain Codec#encodeUpdate JSON properties that the class does not know} remain.
+   */
   public void put(K key, V value) {
-    tx.put(store.encodeKey(key), store.encodeValue(value), expiry);
+    byte[] name = store.encodeKey(key);
+    tx.put(name, store.encodeUpdate(value, tx.knownValue(name)), putExpiry);
   }
 
   /** Deletes an entry if it exists. Does not read the key. */
@@ -32,20 +39,21 @@ public final class TxMap<K, V> extends ReadMap<K, V> {
 
   /**
    * Appends an encoded value to the stored one, for codecs such as {@link Codec#strings}; see
-   * {@link Tx#append(byte[], byte[])}. Sets the map's expiry, as every write of a map does.
+   * {@link Tx#append(byte[], byte[])}. Keeps the entry's expiry, unless {@linkplain
+   * KvMap#withExpiry the map sets one}.
    */
   public void append(K key, V value) {
     byte[] name = store.encodeKey(key);
     byte[] encoded = store.encodeValue(value);
-    tx.writeWithExpiry(name, expiry, () -> tx.append(name, encoded));
+    tx.writeWithExpiry(name, updateExpiry, () -> tx.append(name, encoded));
   }
 
   /**
    * Adds to a value in the format of {@link Codec#longs}; see {@link Tx#increment(byte[], long)}.
-   * Sets the map's expiry, as every write of a map does.
+   * Keeps the entry's expiry, unless {@linkplain KvMap#withExpiry the map sets one}.
    */
   public void increment(K key, long delta) {
     byte[] name = store.encodeKey(key);
-    tx.writeWithExpiry(name, expiry, () -> tx.increment(name, delta));
+    tx.writeWithExpiry(name, updateExpiry, () -> tx.increment(name, delta));
   }
 }

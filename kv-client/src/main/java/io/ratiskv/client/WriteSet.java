@@ -1,6 +1,5 @@
 package io.ratiskv.client;
 
-import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.LimitMessages;
@@ -11,7 +10,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.UnaryOperator;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -22,37 +20,20 @@ final class WriteSet {
   /** The operations on each key, in call order. */
   private final Map<ByteString, List<Operation>> byKey = new LinkedHashMap<>();
 
-  /** The operations that remove the expiry of a stored key. They are not part of {@link #size}. */
-  private final Map<ByteString, Operation> expiryRemovals = new LinkedHashMap<>();
-
   private int size;
   private long bytes;
 
   void add(Operation operation) {
     List<Operation> earlier = byKey.computeIfAbsent(operation.getKey(), key -> new ArrayList<>());
-    if (isExpiry(operation)) {
-      expiryRemovals.remove(operation.getKey());
-      if (operation.getLease() == 0
-          && operation.getMillis() == 0
-          && earlier.stream().noneMatch(WriteSet::isExpiry)) {
-        expiryRemovals.put(operation.getKey(), operation);
-        return;
-      }
-    }
     if (operation.getKind() == Operation.Kind.PUT || operation.getKind() == Operation.Kind.DELETE) {
       size -= earlier.size();
       earlier.forEach(replaced -> bytes -= replaced.getSerializedSize());
       earlier.clear();
-      expiryRemovals.remove(operation.getKey());
     }
     earlier.add(operation);
     size++;
     bytes += operation.getSerializedSize();
     LimitExceededException.check(LimitMessages.REQUEST, bytes, Limits.MAX_BATCH_BYTES);
-  }
-
-  private static boolean isExpiry(Operation operation) {
-    return operation.getKind() == Operation.Kind.EXPIRE;
   }
 
   int size() {
@@ -63,23 +44,10 @@ final class WriteSet {
     return byKey.keySet();
   }
 
-  /**
-   * Returns the operations to commit.
-   *
-   * @param room the number of operations above which only the keys that have an expiry now get it
-   *     removed
-   * @param expiring returns those of some keys that have an expiry
-   */
-  List<Operation> operations(int room, UnaryOperator<List<ByteString>> expiring) {
+  /** Returns the operations to commit. */
+  List<Operation> operations() {
     List<Operation> all = new ArrayList<>(size);
     byKey.values().forEach(all::addAll);
-    if (size + expiryRemovals.size() <= room) {
-      all.addAll(expiryRemovals.values());
-    } else {
-      for (ByteString key : expiring.apply(List.copyOf(expiryRemovals.keySet()))) {
-        all.add(requireNonNull(expiryRemovals.get(key)));
-      }
-    }
     return all;
   }
 

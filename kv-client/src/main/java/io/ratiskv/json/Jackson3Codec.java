@@ -13,7 +13,8 @@ import tools.jackson.databind.ObjectWriter;
 
 /**
  * Stores objects as JSON in UTF-8, with Jackson 3. A value is read back as the mapper itself would
- * read it, including the properties of subclasses. Thread-safe.
+ * read it, including the properties of subclasses. An {@linkplain #encodeUpdate update} keeps the
+ * stored properties that the mapper does not know. Thread-safe.
  *
  * @param <T> the type of the objects
  */
@@ -22,6 +23,7 @@ public final class Jackson3Codec<T> implements Codec<T> {
   private final ObjectReader reader;
   private final ObjectWriter declaredWriter;
   private final ObjectWriter writer;
+  private final JsonUpdates<T> updates;
   private final JsonForms<T> forms =
       new JsonForms<>(this::asDeclared, this::asActual, this::decode, this::decodeLeniently);
 
@@ -30,6 +32,7 @@ public final class Jackson3Codec<T> implements Codec<T> {
     this.reader = mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
     this.declaredWriter = hasElements() ? isolatedWriter(mapper, type) : mapper.writerFor(type);
     this.writer = mapper.writer();
+    this.updates = new JsonUpdates<>(this, () -> new Jackson3Trees(mapper, type));
   }
 
   /**
@@ -58,6 +61,11 @@ public final class Jackson3Codec<T> implements Codec<T> {
   public byte[] encode(T value) {
     boolean isExact = type.hasRawClass(requireNonNull(value, "value").getClass()) && !hasElements();
     return isExact ? asDeclared(value) : forms.write(value);
+  }
+
+  @Override
+  public byte[] encodeUpdate(T value, byte[] stored) {
+    return updates.encode(value, stored);
   }
 
   private byte[] asDeclared(T value) {

@@ -54,7 +54,8 @@ record JsonForms<T>(
     return declared;
   }
 
-  private static <A, R> @Nullable R attempt(Function<A, R> function, A argument) {
+  /** Returns the result of a function; null if it throws. */
+  static <A, R> @Nullable R attempt(Function<A, R> function, A argument) {
     try {
       return ApplicationCode.call(() -> function.apply(argument));
     } catch (RuntimeException e) {

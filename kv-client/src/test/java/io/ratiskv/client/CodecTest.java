@@ -23,9 +23,7 @@ class CodecTest {
     assertThat(Codec.asText(char.class, text -> text.charAt(0)).encode('x'))
         .asString()
         .isEqualTo("x");
-    assertThat(Codec.asText(long.class, Long::valueOf))
-        .isInstanceOfSatisfying(
-            FunctionCodec.class, codec -> assertThat(codec.isNumberAsText()).isTrue());
+    assertThat(MapBounds.sortsNumbersAsText(Codec.asText(long.class, Long::valueOf))).isTrue();
   }
 
   @Test

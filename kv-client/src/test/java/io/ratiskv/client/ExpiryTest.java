@@ -3,6 +3,7 @@ package io.ratiskv.client;
 import static io.ratiskv.client.Harness.failure;
 import static io.ratiskv.client.Harness.result;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.client.internal.Refusals;
@@ -40,6 +41,28 @@ class ExpiryTest {
     assertThat(client.getAll("token").get(0).expiresAfter()).contains(Duration.ofMillis(1));
     cluster.state().advance(Duration.ofMillis(1));
     assertThat(client.get("token").found()).isFalse();
+  }
+
+  @Test
+  void aResultThatDoesNotKnowTheExpiryOfItsKeyThrows() {
+    client.put("token", "x", MINUTE);
+    KeyRange range = KeyRange.prefix("token");
+    try (Mirror mirror = client.mirror(range)) {
+      for (GetResult result :
+          List.<GetResult>of(
+              client.transact(tx -> tx.get("token")),
+              client.commit(new Transaction().get("token")).value(0),
+              mirror.get("token"))) {
+        assertThatIllegalStateException()
+            .isThrownBy(result::expiresAfter)
+            .withMessageContaining("KvClient.get");
+        assertThatIllegalStateException().isThrownBy(result::leased);
+      }
+    }
+    Entry scanned = client.transact(tx -> tx.scan(range).get(0));
+    assertThatIllegalStateException().isThrownBy(scanned::expiresAfter);
+    GetResult missing = client.transact(tx -> tx.get("missing"));
+    assertThat(missing.expiresAfter()).isEmpty();
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.ratiskv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.protocol.Limits;
@@ -159,8 +160,25 @@ class KvMapTest {
     assertThat(keeping.merge("a", 1L, Long::sum)).isEqualTo(4);
     assertThat(map.expiresAfter("a")).contains(Duration.ofSeconds(40));
     assertThat(map.expiresAfter("b")).isEmpty();
-    map.merge("a", 1L, Long::sum);
+    map.withExpiry(Expiry.never()).merge("a", 1L, Long::sum);
     assertThat(map.expiresAfter("a")).isEmpty();
+  }
+
+  @Test
+  void aPrefixMustEndWithASeparatorUnlessItIsDeclaredBare() {
+    for (String prefix : List.of("order", "notes/1", "caf\u00e9", "cafe\u0301", "\ud840\udc00")) {
+      assertThatIllegalArgumentException()
+          .isThrownBy(() -> numbers(kv, prefix))
+          .withMessageContainingAll("separator", "ofBarePrefix");
+    }
+    assertThatIllegalArgumentException().isThrownBy(() -> numbers(kv, ""));
+    for (String prefix : List.of("sep/", "sep:", "sep-", "sep_", "sep.", "sep#")) {
+      numbers(kv, prefix).set("a", 1L);
+      assertThat(numbers(kv, prefix)).containsOnlyKeys("a");
+    }
+    kv.put("bare42", "7");
+    assertThat(KvMap.ofBarePrefix(kv, "bare", Codec.longs(), Codec.longs()))
+        .containsExactly(Map.entry(42L, 7L));
   }
 
   @Test

@@ -4,24 +4,27 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
+import io.ratiskv.json.Jackson3Codec;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.testing.TestSeed;
+import java.math.BigDecimal;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
+import tools.jackson.databind.json.JsonMapper;
 
 class MapScanTest {
   @AutoClose private static final FakeCluster CLUSTER = new FakeCluster(1);
@@ -231,9 +234,11 @@ class MapScanTest {
 
   @Test
   void aBoundOfAnotherTypeIsWidenedOrRejected() {
-    var longs = map("widened/", Codec.longs(), List.of(1L, 2L, 3L));
+    Function<Long, byte[]> padded = number -> Codec.strings().encode("%04d".formatted(number));
+    Codec<Long> boxed = Codec.of(Long.class, padded, Codec.longs()::decode);
+    var longs = map("widened/", boxed, List.of(1L, 2L, 3L));
     assertThat(keys(longs.select().from(2).until(3))).containsExactly(2L);
-    var primitive = Codec.of(long.class, Codec.longs()::encode, Codec.longs()::decode);
+    var primitive = Codec.of(long.class, padded, Codec.longs()::decode);
     assertThat(keys(map("widened/", primitive, List.of()).select().from(3))).containsExactly(3L);
     assertThatIllegalArgumentException()
         .isThrownBy(() -> longs.select().from("2"))
@@ -241,29 +246,54 @@ class MapScanTest {
   }
 
   @Test
-  void rangesOverNumbersAsTextKeepTheirResultsAndWarnOnce() {
-    List<Long> numbers = List.of(1L, 2L, 10L, 99L, 100L);
-    var text = map("text/", Codec.longs(), numbers);
-    var ordered = map("ordered/", Codec.ordered(Long.class), numbers);
-    Logger logger = (Logger) LoggerFactory.getLogger(KvMap.class);
-    ListAppender<ILoggingEvent> log = new ListAppender<>();
-    log.start();
-    logger.addAppender(log);
-    try {
-      assertThat(kv.<List<?>>transact(tx -> tx.map(ordered).scan(1L, 100L))).hasSize(4);
-      assertThat(text.select().list()).hasSize(5);
-      assertThat(log.list).isEmpty();
-
-      assertThat(kv.<List<?>>transact(tx -> tx.map(text).scan(1L, 100L))).hasSize(2);
-      assertThat(log.list).hasSize(1);
-      var again = map("text/", Codec.longs(), List.of());
-      assertThat(keys(again.select().from(1L).until(100L))).containsExactly(1L, 10L);
-      assertThat(log.list)
-          .singleElement()
-          .asString()
-          .contains("text/", "Codec.ordered(Long.class)");
-    } finally {
-      logger.detachAppender(log);
+  void aScanThatDependsOnTheOrderOfNumbersAsTextIsRejected() {
+    List<Consumer<MapScan<Long, String>>> ordered =
+        List.of(
+            scan -> scan.from(2L),
+            scan -> scan.until(3L),
+            scan -> scan.after(2L),
+            scan -> scan.limit(2),
+            MapScan::descending,
+            MapScan::first);
+    for (Codec<Long> codec :
+        List.of(
+            Codec.longs(),
+            Codec.of(Long.class, Codec.longs()::encode, Codec.longs()::decode),
+            Jackson3Codec.of(new JsonMapper(), Long.class))) {
+      var text = map("text/", codec, List.of(1L, 2L, 10L));
+      List<ThrowingCallable> calls = new ArrayList<>();
+      calls.add(() -> kv.transact(tx -> tx.map(text).scan(1L, 3L)));
+      for (var step : ordered) {
+        calls.add(() -> step.accept(text.select()));
+      }
+      for (ThrowingCallable call : calls) {
+        assertThatIllegalArgumentException()
+            .isThrownBy(call)
+            .withMessageContainingAll("text/", "Codec.ordered(Long.class)", "page()");
+      }
+      assertThat(keys(text.select())).containsExactly(1L, 10L, 2L);
+      assertThat(text.page(1L, 1)).containsExactly(Map.entry(10L, "value"));
     }
+    assertThat(keys(map("text/", Codec.strings(), List.of()).select().until("2")))
+        .containsExactly("1", "10");
+  }
+
+  @Test
+  void everyTypeOfNumberAsTextIsRecognizedAndNothingElse() {
+    assertThat(
+            List.<Codec<?>>of(
+                Codec.integers(), Codec.doubles(), Codec.asText(BigDecimal.class, BigDecimal::new)))
+        .allMatch(codec -> MapBounds.sortsNumbersAsText(codec));
+    assertThat(
+            List.<Codec<?>>of(
+                Codec.strings(),
+                Codec.bytes(),
+                Codec.ordered(Long.class),
+                Codec.asText(UUID.class, UUID::fromString),
+                Codec.of(
+                    Short.class,
+                    number -> ByteBuffer.allocate(2).putShort(number).array(),
+                    bytes -> ByteBuffer.wrap(bytes).getShort())))
+        .noneMatch(codec -> MapBounds.sortsNumbersAsText(codec));
   }
 }

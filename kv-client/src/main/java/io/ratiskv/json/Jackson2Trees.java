@@ -1,0 +1,141 @@
+package io.ratiskv.json;
+
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.AnnotationIntrospector;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.ObjectWriter;
+import com.fasterxml.jackson.databind.cfg.MapperConfig;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerBuilder;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
+import com.fasterxml.jackson.databind.deser.DeserializationProblemHandler;
+import com.fasterxml.jackson.databind.introspect.Annotated;
+import com.fasterxml.jackson.databind.introspect.AnnotationIntrospectorPair;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.util.RawValue;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Inspects JSON with Jackson 2. Expensive to create, because it copies the mapper. */
+final class Jackson2Trees implements JsonTrees {
+  /** Has none of the application's settings, which could change a tree. */
+  private static final ObjectMapper PLAIN = new ObjectMapper().registerModule(numbersAsWritten());
+
+  private final ObjectReader reader;
+  private final ObjectWriter writer;
+
+  Jackson2Trees(ObjectMapper mapper, JavaType type) {
+    this.reader = reportingAllUnknown(mapper).readerFor(type);
+    this.writer = mapper.writer();
+  }
+
+  @SuppressWarnings("unchecked") // Only untyped trees are read, and they accept any object.
+  private static SimpleModule numbersAsWritten() {
+    return new SimpleModule()
+        .addDeserializer((Class<Object>) (Class<?>) Number.class, new NumberAsWritten());
+  }
+
+  /** Returns a mapper without {@code ignoreUnknown}, which would bypass a problem handler. */
+  private static ObjectMapper reportingAllUnknown(ObjectMapper mapper) {
+    var module =
+        new SimpleModule(Jackson2Trees.class.getName())
+            .setDeserializerModifier(new ReportInClasses());
+    DeserializationConfig config = mapper.getDeserializationConfig();
+    var annotations = new ReportInProperties(config.getAnnotationIntrospector());
+    try {
+      return mapper.copy().registerModule(module).setAnnotationIntrospector(annotations);
+    } catch (IllegalStateException e) {
+      // The mapper is a subclass that does not support copy().
+      return mapper;
+    }
+  }
+
+  @Override
+  public @Nullable Object parse(byte[] json) {
+    try (JsonParser parser = reader.createParser(json)) {
+      return PLAIN.readValue(parser, Object.class);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public byte[] print(@Nullable Object tree) {
+    var bytes = new ByteArrayOutputStream();
+    try (JsonGenerator generator = writer.createGenerator(bytes)) {
+      PLAIN.writeValue(generator, tree);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return bytes.toByteArray();
+  }
+
+  @Override
+  public List<Property> unknownIn(byte[] json) {
+    List<Property> unknown = new ArrayList<>();
+    var handler =
+        new DeserializationProblemHandler() {
+          @Override
+          public boolean handleUnknownProperty(
+              DeserializationContext context,
+              JsonParser parser,
+              JsonDeserializer<?> deserializer,
+              Object beanOrClass,
+              String name)
+              throws IOException {
+            unknown.add(Property.of(beanOrClass, name));
+            parser.skipChildren();
+            return true;
+          }
+        };
+    try {
+      Object unused = reader.withHandler(handler).readValue(json);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return unknown;
+  }
+
+  private static final class NumberAsWritten extends JsonDeserializer<Object> {
+    @Override
+    public Object deserialize(JsonParser parser, DeserializationContext context)
+        throws IOException {
+      return new RawValue(parser.getText());
+    }
+  }
+
+  @SuppressWarnings("serial") // Serializable only by inheritance.
+  private static final class ReportInClasses extends BeanDeserializerModifier {
+    @Override
+    public BeanDeserializerBuilder updateBuilder(
+        DeserializationConfig config, BeanDescription bean, BeanDeserializerBuilder builder) {
+      builder.setIgnoreUnknownProperties(false);
+      return builder;
+    }
+  }
+
+  @SuppressWarnings("serial") // Serializable only by inheritance.
+  private static final class ReportInProperties extends AnnotationIntrospectorPair {
+    ReportInProperties(AnnotationIntrospector original) {
+      super(original, AnnotationIntrospector.nopInstance());
+    }
+
+    @Override
+    public JsonIgnoreProperties.Value findPropertyIgnoralByName(
+        MapperConfig<?> config, Annotated member) {
+      JsonIgnoreProperties.Value ignored = super.findPropertyIgnoralByName(config, member);
+      return ignored == null ? JsonIgnoreProperties.Value.empty() : ignored.withoutIgnoreUnknown();
+    }
+  }
+}

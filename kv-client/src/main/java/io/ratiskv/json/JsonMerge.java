@@ -1,0 +1,208 @@
+package io.ratiskv.json;
+
+import static java.util.stream.Collectors.toSet;
+
+import io.ratiskv.internal.KeyText;
+import io.ratiskv.json.JsonTrees.Property;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies the properties that a class does not know from a stored value to its update. Used once.
+ *
+ * <p>It compares three trees: the <i>stored</i> value, its <i>known</i> part, which is the value
+ * decoded and encoded again, and the <i>update</i>. The first two show where the unknown properties
+ * belong, and the last two what the application has done with those objects.
+ *
+ * <p>A known property always takes the update's form, even if it is unchanged. Its stored form may
+ * depend on another property, as an amount depends on its unit.
+ */
+final class JsonMerge {
+  /** Starts a name that no class has, so the mapper reports the class of an object that has it. */
+  private static final String PROBE = "\0probe ";
+
+  /** The properties that an object of the known tree lacks, in their stored form and order. */
+  private record Unknown(Class<?> owner, Map<Object, @Nullable Object> values) {}
+
+  /** The classes of some objects of a tree, and the unknown properties of that tree. */
+  private record Inspection(IdentityHashMap<Object, Class<?>> classes, List<Property> unknown) {}
+
+  private final JsonTrees trees;
+
+  /** How often the mapper has skipped each property of the stored value. */
+  private final Map<Property, Integer> skipped = new LinkedHashMap<>();
+
+  private final Set<String> skippedNames;
+
+  /** By object of the known tree, its missing properties with one of the skipped names. */
+  private final IdentityHashMap<Map<?, ?>, Map<Object, @Nullable Object>> candidates =
+      new IdentityHashMap<>();
+
+  private final IdentityHashMap<Object, Unknown> inKnown = new IdentityHashMap<>();
+  private final IdentityHashMap<Map<?, ?>, Unknown> inUpdate = new IdentityHashMap<>();
+
+  JsonMerge(JsonTrees trees, List<Property> unknown) {
+    this.trees = trees;
+    unknown.forEach(property -> skipped.merge(property, 1, Integer::sum));
+    this.skippedNames = unknown.stream().map(Property::name).collect(toSet());
+  }
+
+  /**
+   * Returns the update with the unknown properties of each object that it retains. An object whose
+   * class changes is not retained.
+   *
+   * @throws IllegalArgumentException if it is unclear where an unknown property belongs
+   */
+  byte[] merge(byte[] stored, byte[] known, byte[] update) {
+    Object knownTree = trees.parse(known);
+    findCandidates(trees.parse(stored), knownTree);
+    confirmCandidates(inspect(knownTree, candidates.keySet()));
+    Object updateTree = trees.parse(update);
+    follow(knownTree, updateTree);
+    if (inUpdate.isEmpty()) {
+      return update;
+    }
+    Inspection inspection = inspect(updateTree, inUpdate.keySet());
+    inUpdate.forEach(
+        (object, unknown) -> {
+          if (unknown.owner().equals(inspection.classes().get(object))) {
+            unknown.values().keySet().removeIf(object::containsKey);
+            writable(object).putAll(unknown.values());
+          }
+        });
+    return trees.print(updateTree);
+  }
+
+  private void findCandidates(@Nullable Object stored, @Nullable Object known) {
+    if (stored instanceof Map<?, ?> all && known instanceof Map<?, ?> object) {
+      all.forEach(
+          (name, value) -> {
+            if (object.containsKey(name)) {
+              findCandidates(value, object.get(name));
+            } else if (skippedNames.contains(name)) {
+              candidates.computeIfAbsent(object, same -> new LinkedHashMap<>()).put(name, value);
+            }
+          });
+    } else if (stored instanceof List<?> all && known instanceof List<?> array) {
+      if (isTypeWrapper(all) && isTypeWrapper(array)) {
+        findCandidates(all.get(1), array.get(1));
+      } else {
+        JsonElements.matchDecoded(all, array, this::findCandidates);
+      }
+    }
+  }
+
+  /**
+   * Keeps the candidates that their own class has skipped: the same name can be an alias in another
+   * class. Throws unless that accounts for everything that the mapper has skipped.
+   */
+  private void confirmCandidates(Inspection known) {
+    Map<Property, Integer> lost = new LinkedHashMap<>(skipped);
+    known.unknown().forEach(computed -> lost.merge(computed, -1, Integer::sum));
+    candidates.forEach(
+        (object, values) -> {
+          Class<?> owner = known.classes().get(object);
+          if (owner == null) {
+            return;
+          }
+          values.keySet().removeIf(name -> !skipped.containsKey(new Property(owner, "" + name)));
+          for (Object name : values.keySet()) {
+            lost.merge(new Property(owner, "" + name), -1, Integer::sum);
+            inKnown.put(object, new Unknown(owner, values));
+          }
+        });
+    lost.forEach(
+        (property, count) -> {
+          if (count > 0) {
+            throw cannotKeep(property, "the mapper writes its object in another place or form");
+          }
+        });
+  }
+
+  /** Finds the objects of the update that succeed those with unknown properties. */
+  private void follow(@Nullable Object known, @Nullable Object update) {
+    if (known instanceof Map<?, ?> before && update instanceof Map<?, ?> after) {
+      Unknown unknown = inKnown.get(before);
+      if (unknown != null) {
+        inUpdate.put(after, unknown);
+      }
+      before.forEach((name, value) -> follow(value, after.get(name)));
+    } else if (known instanceof List<?> before && update instanceof List<?> after) {
+      if (isTypeWrapper(before) && isTypeWrapper(after)) {
+        follow(before.get(1), after.get(1));
+        return;
+      }
+      Property property = after.isEmpty() ? null : anyUnknownIn(before);
+      if (property != null && !JsonElements.matchUnchanged(before, after, this::follow)) {
+        throw cannotKeep(
+            property, "it is in an array, and the update changes or removes one of the elements");
+      }
+    }
+  }
+
+  private @Nullable Property anyUnknownIn(@Nullable Object known) {
+    Unknown unknown = inKnown.get(known);
+    if (unknown != null) {
+      return new Property(unknown.owner(), "" + unknown.values().keySet().iterator().next());
+    }
+    Collection<?> children =
+        known instanceof Map<?, ?> object
+            ? object.values()
+            : known instanceof List<?> array ? array : List.of();
+    for (Object child : children) {
+      Property property = anyUnknownIn(child);
+      if (property != null) {
+        return property;
+      }
+    }
+    return null;
+  }
+
+  /** Returns whether an array has the form in which Jackson pairs a type ID with a value. */
+  private static boolean isTypeWrapper(List<?> array) {
+    return array.size() == 2
+        && array.get(0) instanceof String
+        && (array.get(1) instanceof Map || array.get(1) instanceof List);
+  }
+
+  private Inspection inspect(@Nullable Object tree, Collection<Map<?, ?>> objects) {
+    Map<String, Map<?, ?>> byProbe = new HashMap<>();
+    objects.forEach(object -> byProbe.put(PROBE + byProbe.size(), object));
+    byProbe.forEach((probe, object) -> writable(object).put(probe, null));
+    List<Property> reported = JsonForms.attempt(trees::unknownIn, trees.print(tree));
+    byProbe.forEach((probe, object) -> object.remove(probe));
+    if (reported == null) {
+      throw cannotKeep(skipped.keySet().iterator().next(), "the mapper cannot read the result");
+    }
+    Inspection inspection = new Inspection(new IdentityHashMap<>(), new ArrayList<>());
+    for (Property property : reported) {
+      Map<?, ?> object = byProbe.get(property.name());
+      if (object == null) {
+        inspection.unknown().add(property);
+      } else {
+        inspection.classes().put(object, property.owner());
+      }
+    }
+    return inspection;
+  }
+
+  @SuppressWarnings("unchecked") // The maps of a tree accept anything.
+  private static Map<Object, @Nullable Object> writable(Map<?, ?> object) {
+    return (Map<Object, @Nullable Object>) object;
+  }
+
+  private static IllegalArgumentException cannotKeep(Property property, String reason) {
+    return new IllegalArgumentException(
+        ("Cannot keep the stored JSON property %s, which %s does not know: %s. Declare the property,"
+                + " or name it in @JsonIgnoreProperties if it is obsolete. To replace the whole"
+                + " value, use set(), or delete it before the put")
+            .formatted(KeyText.quote(property.name()), property.owner().getName(), reason));
+  }
+}

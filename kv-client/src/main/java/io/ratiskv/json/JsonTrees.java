@@ -1,0 +1,30 @@
+package io.ratiskv.json;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What an update needs from one version of Jackson. A tree consists of mutable maps and lists, and
+ * of scalars that are printed with all their digits. Implementations are thread-safe, and throw an
+ * unchecked exception if Jackson fails.
+ */
+interface JsonTrees {
+  /** A name in the JSON of a class. */
+  record Property(Class<?> owner, String name) {
+    /** Creates a property from the argument of a problem handler: an object or its class. */
+    static Property of(Object beanOrClass, String name) {
+      return new Property(
+          beanOrClass instanceof Class<?> owner ? owner : beanOrClass.getClass(), name);
+    }
+  }
+
+  @Nullable Object parse(byte[] json);
+
+  byte[] print(@Nullable Object tree);
+
+  /**
+   * Decodes a value, and returns each occurrence of a property that the mapper does not know. It
+   * knows aliases, and the names that it was told to ignore.
+   */
+  List<Property> unknownIn(byte[] json);
+}

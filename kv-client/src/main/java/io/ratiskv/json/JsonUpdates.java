@@ -1,0 +1,42 @@
+package io.ratiskv.json;
+
+import io.ratiskv.client.Codec;
+import io.ratiskv.json.JsonTrees.Property;
+import java.util.List;
+import java.util.function.Supplier;
+import org.apache.ratis.thirdparty.com.google.common.base.Suppliers;
+
+/**
+ * Implements {@link Codec#encodeUpdate} for JSON. The usual update has nothing to keep, so the
+ * cheapest ways to prove that come first. Thread-safe.
+ */
+final class JsonUpdates<T> {
+  private final Codec<T> codec;
+  private final Supplier<JsonTrees> trees;
+
+  JsonUpdates(Codec<T> codec, Supplier<JsonTrees> trees) {
+    this.codec = codec;
+    this.trees = Suppliers.memoize(trees::get);
+  }
+
+  byte[] encode(T value, byte[] stored) {
+    byte[] update = codec.encode(value);
+    if (JsonOutline.isSame(stored, update)) {
+      return update;
+    }
+    List<Property> unknown = JsonForms.attempt(json -> trees.get().unknownIn(json), stored);
+    if (unknown == null || unknown.isEmpty()) {
+      return update;
+    }
+    // A transaction may repair a value that it could not decode.
+    T old = JsonForms.attempt(codec::decode, stored);
+    if (old == null) {
+      return update;
+    }
+    // A property that the class computes is unknown to the reader, but is written again.
+    byte[] known = codec.encode(old);
+    return JsonOutline.isSame(stored, known)
+        ? update
+        : new JsonMerge(trees.get(), unknown).merge(stored, known, update);
+  }
+}

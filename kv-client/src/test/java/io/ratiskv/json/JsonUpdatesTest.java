@@ -1,0 +1,315 @@
+package io.ratiskv.json;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonAnyGetter;
+import com.fasterxml.jackson.annotation.JsonAnySetter;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.ratiskv.client.Codec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Each test runs with both versions of Jackson. In its JSON, an apostrophe stands for a quote. */
+class JsonUpdatesTest {
+  private static final ObjectMapper JACKSON_2 =
+      new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+  private static final JsonMapper JACKSON_3 = new JsonMapper();
+
+  record Line(String item) implements Comparable<Line> {
+    @Override
+    public int compareTo(Line other) {
+      return item.compareTo(other.item);
+    }
+  }
+
+  record Order(boolean paid, List<Line> lines) {}
+
+  record Sorted(boolean paid, TreeSet<Line> lines) {}
+
+  record Shelf(Map<Integer, Line> lines) {}
+
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  @JsonIgnoreProperties(value = "fax", ignoreUnknown = true)
+  record Customer(@JsonAlias("mail") @Nullable String email, long credit) {}
+
+  record Sale(Customer buyer, @JsonAlias("row") Line line) {}
+
+  record Lenient(@JsonIgnoreProperties(ignoreUnknown = true) Line line) {}
+
+  record Weight(long amount, String unit) {
+    Weight {
+      amount = unit.equals("kg") ? amount * 1_000 : amount;
+      unit = "g";
+    }
+  }
+
+  record Parcel(int id, Weight weight) {}
+
+  record Truck(boolean left, List<Parcel> parcels) {}
+
+  record Scale(List<Weight> weights) {}
+
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  record Balance(long cents) {
+    public @Nullable String getWarning() {
+      return cents < 0 ? "overdrawn" : null;
+    }
+  }
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
+  @JsonSubTypes({
+    @JsonSubTypes.Type(value = Card.class, name = "card"),
+    @JsonSubTypes.Type(value = Bank.class, name = "bank")
+  })
+  interface Payment {}
+
+  record Card(String number) implements Payment {}
+
+  record Bank(String number) implements Payment {}
+
+  record Wallet(Payment first, Payment second) {}
+
+  record Wrapped(
+      @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, include = JsonTypeInfo.As.WRAPPER_ARRAY)
+          Payment payment) {}
+
+  static final class Open {
+    private final Map<String, Object> rest = new TreeMap<>();
+
+    @JsonAnySetter
+    void add(String name, Object value) {
+      rest.put(name, value);
+    }
+
+    @JsonAnyGetter
+    Map<String, Object> rest() {
+      return rest;
+    }
+  }
+
+  static final class Street {
+    public String street = "new";
+  }
+
+  static final class Flat {
+    public int floor = 2;
+    @JsonUnwrapped public Street address = new Street();
+  }
+
+  private static <T> List<Codec<T>> codecs(Class<T> type) {
+    return List.of(Jackson2Codec.of(JACKSON_2, type), Jackson3Codec.of(JACKSON_3, type));
+  }
+
+  private static byte[] json(String text) {
+    return text.replace('\'', '"').getBytes(UTF_8);
+  }
+
+  private static <T> String update(Codec<T> codec, String stored, T value) {
+    return new String(codec.encodeUpdate(value, json(stored)), UTF_8).replace('"', '\'');
+  }
+
+  private static <T> void assertUpdate(Class<T> type, String stored, T value, String expected) {
+    for (Codec<T> codec : codecs(type)) {
+      assertThat(update(codec, stored, value)).as("%s", codec.getClass()).isEqualTo(expected);
+    }
+  }
+
+  private static <T> void assertRejected(Class<T> type, String stored, T value, String property) {
+    for (Codec<T> codec : codecs(type)) {
+      assertThatIllegalArgumentException()
+          .isThrownBy(() -> update(codec, stored, value))
+          .withMessageContainingAll('"' + property + '"', "@JsonIgnoreProperties", "set()");
+    }
+  }
+
+  @Test
+  void unknownPropertiesKeepAllTheirDigits() {
+    String unknown = "'a':0.100000000000000000010,'b':[123456789012345678901,-0.0,1e999],'c':null}";
+    assertUpdate(Line.class, "{'item':'tea'," + unknown, new Line("x"), "{'item':'x'," + unknown);
+  }
+
+  @Test
+  void ignoredNamesAliasesAndClearedPropertiesAreNotKept() {
+    for (String name : List.of("mail", "email")) {
+      String stored = "{'%s':'a','fax':1,'credit':1,'phone':2}".formatted(name);
+      assertUpdate(Customer.class, stored, new Customer(null, 5), "{'credit':5,'phone':2}");
+    }
+  }
+
+  @Test
+  void anAliasIsNotKeptBecauseAnotherClassLacksItsName() {
+    assertUpdate(
+        Sale.class,
+        "{'buyer':{'mail':'a','credit':1},'line':{'item':'tea','mail':true}}",
+        new Sale(new Customer(null, 1), new Line("tea")),
+        "{'buyer':{'credit':1},'line':{'item':'tea','mail':true}}");
+  }
+
+  @Test
+  void anUnknownPropertyBelowAnAliasIsRejected() {
+    Sale sale = new Sale(new Customer(null, 2), new Line("tea"));
+    assertRejected(Sale.class, "{'buyer':{'credit':1},'row':{'item':'tea','off':1}}", sale, "off");
+  }
+
+  @Test
+  void ignoreUnknownOnAPropertyHidesNothing() {
+    assertUpdate(
+        Lenient.class,
+        "{'line':{'item':'tea','off':1}}",
+        new Lenient(new Line("x")),
+        "{'line':{'item':'x','off':1}}");
+  }
+
+  @Test
+  void theRemovedEntriesOfAMapAreNotKept() {
+    assertUpdate(
+        Shelf.class,
+        "{'lines':{'1':{'item':'tea','2':1},'2':{'item':'rum','2':2}}}",
+        new Shelf(Map.of(1, new Line("x"))),
+        "{'lines':{'1':{'item':'x','2':1}}}");
+    assertUpdate(Open.class, "{'a':1}", new Open(), "{}");
+  }
+
+  @Test
+  void aComputedPropertyIsNotKept() {
+    String stored = "{'cents':-1,'warning':'overdrawn'";
+    assertUpdate(Balance.class, stored + "}", new Balance(1), "{'cents':1}");
+    assertUpdate(Balance.class, stored + ",'a':1}", new Balance(1), "{'cents':1,'a':1}");
+  }
+
+  @Test
+  void aKnownPropertyTakesItsNewFormEvenIfItIsUnchanged() {
+    assertUpdate(
+        Weight.class,
+        "{'amount':5,'unit':'kg','tare':1}",
+        new Weight(6_000, "g"),
+        "{'amount':6000,'unit':'g','tare':1}");
+  }
+
+  @Test
+  void anotherClassInheritsNothing() {
+    String card = "{'type':'card','number':'%s','network':'visa'}";
+    assertUpdate(
+        Wallet.class,
+        "{'first':%s,'second':%s}".formatted(card.formatted(1), card.formatted(2)),
+        new Wallet(new Bank("1"), new Card("3")),
+        "{'first':{'type':'bank','number':'1'},'second':%s}".formatted(card.formatted(3)));
+  }
+
+  @Test
+  void aTypeIdInAnArrayDoesNotPreventAChange() {
+    String card = "{'payment':['card',{'number':'%s','network':'visa'}]}";
+    assertUpdate(Wrapped.class, card.formatted(1), new Wrapped(new Card("2")), card.formatted(2));
+  }
+
+  @Test
+  void elementsMayBeAddedReorderedOrAllRemoved() {
+    String stored = "{'paid':false,'lines':[{'item':'tea','off':20},{'item':'rum'}]}";
+    List<Line> lines = List.of(new Line("rum"), new Line("ale"), new Line("tea"));
+    assertUpdate(
+        Sorted.class,
+        stored,
+        new Sorted(true, new TreeSet<>(lines)),
+        "{'paid':true,'lines':[{'item':'ale'},{'item':'rum'},{'item':'tea','off':20}]}");
+    assertUpdate(Order.class, stored, new Order(true, List.of()), "{'paid':true,'lines':[]}");
+  }
+
+  @Test
+  void changingOrRemovingAnElementIsRejectedOnlyInAnArrayWithUnknownProperties() {
+    String stored = "{'paid':false,'lines':[{'item':'tea','off':20},{'item':'rum'}]}";
+    Order changed = new Order(true, List.of(new Line("ale"), new Line("rum")));
+    assertRejected(Order.class, stored, changed, "off");
+    assertRejected(Order.class, stored, new Order(true, List.of(new Line("rum"))), "off");
+    assertUpdate(
+        Order.class,
+        "{'paid':false,'lines':[{'item':'tea'}],'note':1}",
+        changed,
+        "{'paid':true,'lines':[{'item':'ale'},{'item':'rum'}],'note':1}");
+  }
+
+  @Test
+  void elementsThatDecodingConvertsAreRecognizedByTheirOtherProperties() {
+    String parcel = "{'id':%d,'weight':{'amount':%d,'unit':'%s'},'to':%1$d}";
+    String truck = "{'left':%s,'parcels':[%s,%s]}";
+    assertUpdate(
+        Truck.class,
+        truck.formatted(false, parcel.formatted(1, 1, "kg"), parcel.formatted(2, 1_000, "kg")),
+        new Truck(
+            true,
+            List.of(new Parcel(1, new Weight(1, "kg")), new Parcel(2, new Weight(1_000, "kg")))),
+        truck.formatted(
+            true, parcel.formatted(1, 1_000, "g"), parcel.formatted(2, 1_000_000, "g")));
+    assertRejected(
+        Scale.class,
+        "{'weights':[{'amount':1,'unit':'kg','tare':1},{'amount':1000,'unit':'kg'}]}",
+        new Scale(List.of(new Weight(1, "kg"), new Weight(1_000, "kg"))),
+        "tare");
+  }
+
+  @Test
+  void eachElementOfALongArrayKeepsItsOwnProperty() {
+    List<Line> lines = new ArrayList<>();
+    List<String> stored = new ArrayList<>();
+    for (int i = 0; i < 2_000; i++) {
+      lines.add(new Line("item" + i % 1_500));
+      stored.add("{'item':'item%d','off':%d}".formatted(i % 1_500, i));
+    }
+    String order = "{'paid':%s,'lines':[" + String.join(",", stored) + "]}";
+    assertUpdate(
+        Order.class, order.formatted(false), new Order(true, lines), order.formatted(true));
+  }
+
+  @Test
+  void theKnownPropertiesOfAnUnwrappedObjectAreUpdated() {
+    for (Codec<Flat> codec : codecs(Flat.class)) {
+      assertThat(update(codec, "{'floor':1,'street':'old','zip':1}", new Flat()))
+          .contains("'floor':2", "'street':'new'")
+          .doesNotContain("old");
+    }
+    assertThat(update(Jackson3Codec.of(JACKSON_3, Flat.class), "{'zip':1}", new Flat()))
+        .contains("'zip':1");
+  }
+
+  @Test
+  void aValueThatCannotBeDecodedIsReplaced() {
+    for (String stored : List.of("", "{'item\\", "{'item':[],'off':1}", "null")) {
+      assertUpdate(Line.class, stored, new Line("x"), "{'item':'x'}");
+    }
+  }
+
+  @Test
+  void anUpdateWithTheStoredNamesDoesNotDecodeTheStoredValue() {
+    JsonUpdates<Line> updates =
+        new JsonUpdates<>(
+            Jackson2Codec.of(JACKSON_2, Line.class),
+            () -> {
+              throw new AssertionError("the mapper was copied");
+            });
+    assertThat(updates.encode(new Line("x"), json("{ 'item' : '\\':{[\\\\' }")))
+        .isEqualTo(json("{'item':'x'}"));
+  }
+
+  @Test
+  void anUnknownPropertyIsKeptIfTheUpdateAddsAsManyAsItLacks() {
+    assertUpdate(
+        Customer.class,
+        "{'phone':'1','credit':1}",
+        new Customer("a", 1),
+        "{'email':'a','credit':1,'phone':'1'}");
+  }
+}
