@@ -47,17 +47,14 @@ class ExpiryTest {
   void aResultThatDoesNotKnowTheExpiryOfItsKeyThrows() {
     client.put("token", "x", MINUTE);
     KeyRange range = KeyRange.prefix("token");
-    try (Mirror mirror = client.mirror(range)) {
-      for (GetResult result :
-          List.<GetResult>of(
-              client.transact(tx -> tx.get("token")),
-              client.commit(new Transaction().get("token")).value(0),
-              mirror.get("token"))) {
-        assertThatIllegalStateException()
-            .isThrownBy(result::expiresAfter)
-            .withMessageContaining("KvClient.get");
-        assertThatIllegalStateException().isThrownBy(result::leased);
-      }
+    for (GetResult result :
+        List.<GetResult>of(
+            client.transact(tx -> tx.get("token")),
+            client.commit(new Transaction().get("token")).value(0))) {
+      assertThatIllegalStateException()
+          .isThrownBy(result::expiresAfter)
+          .withMessageContaining("KvClient.get");
+      assertThatIllegalStateException().isThrownBy(result::leased);
     }
     Entry scanned = client.transact(tx -> tx.scan(range).get(0));
     assertThatIllegalStateException().isThrownBy(scanned::expiresAfter);

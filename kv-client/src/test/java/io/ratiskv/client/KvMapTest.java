@@ -171,7 +171,7 @@ class KvMapTest {
           .isThrownBy(() -> numbers(kv, prefix))
           .withMessageContainingAll("separator", "ofBarePrefix");
     }
-    assertThatIllegalArgumentException().isThrownBy(() -> numbers(kv, ""));
+    assertThatThrownBy(() -> numbers(kv, "")).isInstanceOf(LimitExceededException.class);
     for (String prefix : List.of("sep/", "sep:", "sep-", "sep_", "sep.", "sep#")) {
       numbers(kv, prefix).set("a", 1L);
       assertThat(numbers(kv, prefix)).containsOnlyKeys("a");
