@@ -175,7 +175,7 @@ class DataModellingTest {
   }
 
   @Test
-  void oldInstancesTolerateADeclaredFieldButRejectOrDropOneThatIsSet() {
+  void oldInstancesTolerateADeclaredFieldButRejectOrKeepOneThatIsSet() {
     var next = customers(new ObjectMapper(), NextDeploy.Customer.class);
     next.compute(42L, (id, old) -> new NextDeploy.Customer(old.email(), 5, old.phone()));
     assertThat(shop.customers.get(42L).credit()).isEqualTo(5);
@@ -186,7 +186,7 @@ class DataModellingTest {
 
     var lenient = new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
     customers(lenient, Customer.class).compute(42L, (id, old) -> new Customer(old.email(), 6));
-    assertThat(next.get(42L).phone()).isNull();
+    assertThat(next.get(42L).phone()).isEqualTo("555");
   }
 
   private static <V> KvMap<Long, V> customers(ObjectMapper json, Class<V> type) {
