@@ -1,5 +1,7 @@
 # Three servers, each with a volume and a certificate. docs/kubernetes.md explains this file.
 # Adjust the image, the namespace in the host names (default), the memory and the volume size.
+# The pods of a new cluster become ready after one 'kubectl exec kv-0 -- kv init'. Never run that command from an
+# init container or a hook: it would create an empty cluster on the day that the volumes are missing.
 
 # Gives each pod a stable DNS name, even while it is not ready. Use these names as the endpoints of
 # applications inside the Kubernetes cluster.

@@ -50,6 +50,7 @@ start_control_plane
 
 : 'The servers and the backup run under the restricted level.'
 follow kubernetes 'Deploying to Kubernetes'
+fails 'already exists' kubectl exec kv-0 -- kv init
 follow kubernetes 'Continuous backup'
 follow kubernetes 'Running admin commands'
 admin put greeting saved

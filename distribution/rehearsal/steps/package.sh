@@ -8,11 +8,14 @@ export KV_CONFIG=/scratch/admin.properties
 # Sets up the installed package, and edits every file in /etc/ratis-kv.
 set_up() {
   if [[ ! -d certificates ]]; then
-    KV_CONFIG=/dev/null kv shell <<< $'certificate peer n1 localhost 127.0.0.1\ncertificate admin alice\ncertificate admin backup'
+    KV_CONFIG=/dev/null kv shell <<< $'certificate peer n1 localhost 127.0.0.1 192.0.2.1\ncertificate admin alice\ncertificate admin backup'
   fi
   echo '<!-- edited -->' >> /etc/ratis-kv/logback.xml
   follow debian-package 'Setting up a server'
-  kv put greeting hello --timeout 2m
+}
+
+waits_for_init() {
+  prints 'kv init --data /var/lib/ratis-kv' journalctl "_SYSTEMD_INVOCATION_ID=$(systemctl show -P InvocationID ratis-kv)"
 }
 
 purge() {
@@ -27,24 +30,39 @@ printf '%s\n' endpoints=127.0.0.1:7001 tls-ca=certificates/ca.crt \
   tls-cert=certificates/admin-alice.crt tls-key=certificates/admin-alice.key > admin.properties
 
 : 'An upgrade asks nothing, keeps the edited files, and leaves the server running.'
-for release in /tools/release-*/*.deb; do
-  apt-get install -y "$release"
-  set_up
-  find /etc/ratis-kv -type f -exec sha256sum {} + > edited
-  pid=$(systemctl show -P MainPID ratis-kv)
-  apt-get install -y --reinstall "$packages"/*.deb
-  sha256sum --check edited
-  prints "^$pid$" systemctl show -P MainPID ratis-kv
-  systemctl restart ratis-kv
-  prints '^hello$' kv get greeting --timeout 2m
-  purge
-done
+apt-get install -y /tools/previous-release/*.deb
+set_up
+kv put greeting hello --timeout 2m
+find /etc/ratis-kv -type f -exec sha256sum {} + > edited
+pid=$(systemctl show -P MainPID ratis-kv)
+apt-get install -y --reinstall "$packages"/*.deb
+sha256sum --check edited
+prints "^$pid$" systemctl show -P MainPID ratis-kv
+systemctl restart ratis-kv
+prints '^hello$' kv get greeting --timeout 2m
+purge
+
+: 'A server with an address on a network waits for kv init, which works once. Without its data, it waits again.'
+ip address add 192.0.2.1/32 dev lo
+apt-get install -y "$packages"/*.deb
+echo KV_SERVERS=n1=127.0.0.1:7001/192.0.2.1:7101 >> /etc/ratis-kv/server.env
+set_up
+eventually waits_for_init
+follow debian-package 'Creating the cluster'
+kv put greeting hello --timeout 2m
+fails 'already exists' follow debian-package 'Creating the cluster'
+systemctl stop ratis-kv
+rm -r /var/lib/ratis-kv/*
+systemctl start ratis-kv
+eventually waits_for_init
+purge
 
 : 'A new installation starts nothing. RocksDB works within the restrictions of the unit.'
 apt-get install -y "$packages"/*.deb
 fails inactive systemctl is-active ratis-kv ratis-kv-backup
 printf '%s\n' KV_ENGINE=rocksdb KV_HTTP=127.0.0.1:7201 >> /etc/ratis-kv/server.env
 set_up
+kv put greeting hello --timeout 2m
 
 : 'The certificate for a browser opens the status page.'
 eval "$(block security 'Certificates for browsers') -passout pass:secret"

@@ -177,7 +177,8 @@ def lagging(cluster: Cluster) -> None:
     cluster.cut(keep_record=True)
 
 
-def install(cluster: Cluster) -> None:
+def _outdate(cluster: Cluster) -> Server:
+    """Kills a server, and returns it once the others have purged the log that it needs."""
     *others, outdated = cluster.servers
     outdated.kill()
     cluster.ledger.start(others, LARGE)
@@ -187,8 +188,29 @@ def install(cluster: Cluster) -> None:
     if not wait_for(lambda: all(min(server.segment_starts(), default=0) > lacking for server in others)):
         raise Fault(f"the log from entry {lacking} on was not purged in {PATIENCE} s")
     cluster.ledger.stop()
+    return outdated
+
+
+def install(cluster: Cluster) -> None:
+    outdated = _outdate(cluster)
     trip = cluster.any_call("@(fsync|rename) */tmp/snapshot-*", INSTALL_CALLS[cluster.engine])
     _cut_start(cluster, outdated, trip)
+
+
+def stalled_install(cluster: Cluster) -> None:
+    """Only the installing thread hangs, so the server can raise its record beyond what its disk has."""
+    outdated = _outdate(cluster)
+    # The old snapshots and the log are replaced in the first few calls, so half of the cuts aim at those.
+    calls = cluster.dice.choice([4, INSTALL_CALLS[cluster.engine] // 2])
+    trip = Trip("rename */tmp/snapshot-*", Action.STALL, cluster.dice.randrange(calls))
+    before = outdated.recorded_index()
+    outdated.start(cluster.servers, trip)
+    outdated.await_start()
+    if not wait_for(outdated.wire.has_matched):
+        raise Fault(f"{outdated.id} has made no call like '{trip.pattern}' in {PATIENCE} s")
+    time.sleep(2 * STALL_SECONDS)
+    cluster.cut([outdated], keep_record=True)
+    cluster.notes.append(f"record from {before} to {outdated.recorded_index()}")
 
 
 class Moment(NamedTuple):
@@ -214,4 +236,5 @@ MOMENTS = {
     "together": Moment(3, load),
     "lagging": Moment(3, lagging),
     "install": Moment(3, install),
+    "stalled-install": Moment(3, stalled_install),
 }

@@ -29,7 +29,11 @@ public final class Waiting {
    * @param reasons why each peer does not respond, by id or endpoint
    */
   public void say(String what, Map<String, String> reasons, String advice) {
-    String line = what + " " + list(reasons) + advice;
+    say(what + " " + list(reasons) + advice);
+  }
+
+  /** Reports a line like {@link #say(String, Map, String)}. */
+  public void say(String line) {
     status.accept(line);
     if (!line.equals(last) && System.nanoTime() - nextLineNanos > 0) {
       LOG.warn("{}", line);

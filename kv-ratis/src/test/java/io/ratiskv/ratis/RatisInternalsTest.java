@@ -90,6 +90,8 @@ class RatisInternalsTest {
       PeerChannels
         server.RaftServerRpcWithProxy proxiesSupplier:Supplier
         util.PeerProxyMap createProxy:CheckedFunction
+      PeerPing
+        grpc.server.GrpcServerProtocolClient resetConnectBackoff()
       PendingTruncations
         server.raftlog.segmented.SegmentedRaftLog fileLogWorker:SegmentedRaftLogWorker
         server.raftlog.segmented.SegmentedRaftLogWorker flushIndex:RaftLogIndex

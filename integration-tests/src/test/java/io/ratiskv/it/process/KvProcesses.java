@@ -8,6 +8,8 @@ import io.ratiskv.it.Engines;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.Settled;
 import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.ratis.storage.InitPermission;
+import io.ratiskv.service.config.Member;
 import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -89,6 +91,10 @@ public final class KvProcesses implements AutoCloseable {
   void startAll() throws IOException {
     Files.createDirectories(folder);
     try {
+      ServerProcess first = all().get(0);
+      if (first.starts() == 0 && !Member.Endpoint.parse(first.endpoint()).isLoopback()) {
+        InitPermission.grant(first.data());
+      }
       for (ServerProcess server : all()) {
         start(server);
       }

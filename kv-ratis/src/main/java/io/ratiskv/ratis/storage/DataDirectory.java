@@ -32,6 +32,7 @@ import org.slf4j.LoggerFactory;
  * <pre>
  * identity.properties   which server it belongs to, and how that server became a member
  * lock                  which process has it open
+ * init                  until the server is a member; see InitPermission
  * reserve-vote          disk space for a vote that doesn't fit on a full disk; see RaftMetaGuard
  * reserve-members
  * replaced, split       why the server must not start with this data; see Block
@@ -51,10 +52,15 @@ public final class DataDirectory implements AutoCloseable {
   private static final String ASIDE = "damaged-";
 
   /**
-   * Files that are not server data: leftovers of an interrupted creation, and {@code lost+found}.
+   * Files that are not server data: leftovers of an interrupted creation, the permission to create
+   * a cluster, and {@code lost+found}.
    */
   private static final Set<String> IGNORED_FILES =
-      Set.of(DirectoryLock.FILE_NAME, Incarnation.TEMPORARY_FILE_NAME, "lost+found");
+      Set.of(
+          DirectoryLock.FILE_NAME,
+          Incarnation.TEMPORARY_FILE_NAME,
+          InitPermission.FILE_NAME,
+          "lost+found");
 
   private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
 
@@ -80,18 +86,28 @@ public final class DataDirectory implements AutoCloseable {
    * Opens a server's data directory, and creates it if {@code root} is absent or empty. If the
    * server has rejoined, the directory holds its new id: see {@link MemberNames}.
    *
-   * @throws DataDirectoryException if the directory is in use, belongs to another server or is not
-   *     a data directory
+   * @throws DataDirectoryException if the directory is in use, belongs to another server, is not a
+   *     data directory, or cannot be restricted to its owner
    * @throws IOException if the file system fails or is full; this may be transient
    */
   public static DataDirectory open(Path root, ServerIdentity server) throws IOException {
+    return open(root, server, false);
+  }
+
+  /**
+   * Opens a data directory like {@link #open(Path, ServerIdentity)}.
+   *
+   * @param mayStayOpen whether to accept a file system that ignores the change of permissions
+   */
+  public static DataDirectory open(Path root, ServerIdentity server, boolean mayStayOpen)
+      throws IOException {
     Path directory = root.toAbsolutePath();
     try {
       DurableFiles.createDirectory(directory);
       // Check before locking, which would leave a lock file in an unrelated directory.
       rejectUnrelatedFiles(directory);
       FileOwnership.warnIfUnreadable(directory);
-      DirectoryAccess.restrict(directory).ifPresent(LOG::warn);
+      DirectoryAccess.restrict(directory, mayStayOpen).ifPresent(LOG::warn);
       DirectoryLock lock = DirectoryLock.take(directory);
       try {
         return new DataDirectory(directory, lock, openLocked(directory, server));
@@ -104,7 +120,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static void rejectUnrelatedFiles(Path directory) throws IOException {
+  static void rejectUnrelatedFiles(Path directory) throws IOException {
     List<Path> data = data(directory);
     // List the files first: a process that is creating the directory writes the identity file
     // before any data.
@@ -181,7 +197,7 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /** Adds troubleshooting advice to a file system failure that has none. */
-  private static IOException explained(Path directory, Exception failure) {
+  static IOException explained(Path directory, Exception failure) {
     return failure instanceof DataDirectoryException || failure instanceof SyncFailedException
         ? (IOException) failure
         : new IOException(
@@ -214,7 +230,7 @@ public final class DataDirectory implements AutoCloseable {
     Path directory = root.toAbsolutePath();
     try {
       DurableFiles.createDirectory(directory);
-      DirectoryAccess.restrict(directory).ifPresent(LOG::warn);
+      DirectoryAccess.restrict(directory, false).ifPresent(LOG::warn);
       DirectoryLock lock = DirectoryLock.take(directory);
       try (lock) {
         Incarnation owner = readable(directory);

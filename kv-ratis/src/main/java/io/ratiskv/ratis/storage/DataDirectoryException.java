@@ -23,6 +23,11 @@ public class DataDirectoryException extends IOException {
     this(where + ": expected " + expected + ", found " + found + "; " + advice, false);
   }
 
+  /** Returns the exception for intact data that needs an operator's decision. */
+  public static DataDirectoryException unusable(String message) {
+    return new DataDirectoryException(message, false);
+  }
+
   /**
    * Returns the exception for missing or corrupt data in the server's own directory. A server that
    * started anyway could vote twice, or help elect a leader that lacks acknowledged entries.

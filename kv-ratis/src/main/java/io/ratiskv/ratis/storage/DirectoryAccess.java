@@ -15,6 +15,7 @@ import java.util.Optional;
  * options. They either refuse a change or ignore it.
  */
 final class DirectoryAccess {
+  private static final String EXPECTED = "a directory that only its owner can access";
   private static final String REMEDY =
       "mount it with permissions for the server's user alone (dir_mode=0700 or umask=077), or"
           + " choose a directory on another file system";
@@ -35,14 +36,16 @@ final class DirectoryAccess {
   /**
    * Removes the permissions of other users.
    *
+   * @param mayStayOpen whether to accept a file system that ignores the change
    * @return a warning; empty if they had none
-   * @throws DataDirectoryException if the change is refused
+   * @throws DataDirectoryException if the change is refused, or is ignored and that is not accepted
    */
-  static Optional<String> restrict(Path directory) throws IOException {
-    return restrict(directory, new Modes() {});
+  static Optional<String> restrict(Path directory, boolean mayStayOpen) throws IOException {
+    return restrict(directory, mayStayOpen, new Modes() {});
   }
 
-  static Optional<String> restrict(Path directory, Modes modes) throws IOException {
+  static Optional<String> restrict(Path directory, boolean mayStayOpen, Modes modes)
+      throws IOException {
     if (!modes.isAccessibleToOthers(directory)) {
       return Optional.empty();
     }
@@ -50,22 +53,29 @@ final class DirectoryAccess {
     try {
       modes.restrictToOwner(directory);
     } catch (FileSystemException e) {
-      String expected = "a directory that only its owner can access";
       throw hasFixedModes(directory, modes)
-          ? new DataDirectoryException(
-              directory, expected, open + " on a file system with fixed permissions", REMEDY)
+          ? fixedModes(directory, open)
           : new DataDirectoryException(
               directory,
-              expected,
+              EXPECTED,
               open + ", and it belongs to another user",
               "use a subdirectory, which the server creates: " + directory.resolve("kv"));
     }
+    boolean staysOpen = modes.isAccessibleToOthers(directory);
+    if (staysOpen && !mayStayOpen) {
+      throw fixedModes(directory, open);
+    }
     return Optional.of(
-        modes.isAccessibleToOthers(directory)
+        staysOpen
             ? "%s stays accessible to other users (%s), because its file system has fixed permissions; %s"
                 .formatted(directory, open, REMEDY)
             : "%s was accessible to other users (%s); restricted it to its owner"
                 .formatted(directory, open));
+  }
+
+  private static DataDirectoryException fixedModes(Path directory, String permissions) {
+    return new DataDirectoryException(
+        directory, EXPECTED, permissions + " on a file system with fixed permissions", REMEDY);
   }
 
   /** Returns whether even a new, private subdirectory is accessible to others; false if unknown. */

@@ -41,7 +41,8 @@ class DirectoryAccessTest {
 
   @Test
   void aMountThatRefusesAChangeIsNamedAndNoSubdirectoryIsAdvised() {
-    assertThatThrownBy(() -> DirectoryAccess.restrict(directory, new Unchangeable(true, true)))
+    assertThatThrownBy(
+            () -> DirectoryAccess.restrict(directory, true, new Unchangeable(true, true)))
         .hasMessageContainingAll("fixed permissions", "mount it")
         .hasMessageNotContaining("subdirectory");
     assertThat(directory).isEmptyDirectory();
@@ -49,15 +50,25 @@ class DirectoryAccessTest {
 
   @Test
   void aSubdirectoryIsAdvisedInTheDirectoryOfAnotherUser() {
-    assertThatThrownBy(() -> DirectoryAccess.restrict(directory, new Unchangeable(false, true)))
+    assertThatThrownBy(
+            () -> DirectoryAccess.restrict(directory, false, new Unchangeable(false, true)))
         .hasMessageContainingAll("belongs to another user", "use a subdirectory");
   }
 
   @Test
-  void aChangeThatTheMountIgnoresIsNotReportedAsASuccess() throws IOException {
-    assertThat(DirectoryAccess.restrict(directory, new Unchangeable(true, false)).orElseThrow())
+  void aMountThatIgnoresTheChangeIsRejected() {
+    assertThatThrownBy(
+            () -> DirectoryAccess.restrict(directory, false, new Unchangeable(true, false)))
+        .isInstanceOf(DataDirectoryException.class)
+        .hasMessageContainingAll("rwxrwxrwx", "fixed permissions", "mount it");
+  }
+
+  @Test
+  void forDevelopmentAnIgnoredChangeIsAcceptedButNotReportedAsASuccess() throws IOException {
+    assertThat(
+            DirectoryAccess.restrict(directory, true, new Unchangeable(true, false)).orElseThrow())
         .contains("stays accessible", "fixed permissions");
-    assertThat(DirectoryAccess.restrict(directory).orElseThrow()).contains("restricted it");
+    assertThat(DirectoryAccess.restrict(directory, false).orElseThrow()).contains("restricted it");
   }
 
   /** Like some shared folders, {@code /proc} answers the fsync of a directory with EINVAL. */

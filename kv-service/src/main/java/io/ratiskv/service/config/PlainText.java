@@ -26,7 +26,7 @@ public final class PlainText {
   public static void check(ServerConfig config) {
     SecurityConfig security = config.security();
     Member.Endpoint ratisAdmin = config.ratisAdmin();
-    if (ratisAdmin != null && !security.knowsClients() && !isLoopback(ratisAdmin)) {
+    if (ratisAdmin != null && !security.knowsClients() && !ratisAdmin.isLoopback()) {
       throw new IllegalArgumentException(
           "the Ratis admin port "
               + ratisAdmin
@@ -68,11 +68,7 @@ public final class PlainText {
   }
 
   private static List<Member.Endpoint> onNetwork(Member.@Nullable Endpoint... ports) {
-    return Stream.of(ports).filter(port -> port != null && !isLoopback(port)).toList();
-  }
-
-  private static boolean isLoopback(Member.Endpoint endpoint) {
-    return endpoint.address().getAddress().isLoopbackAddress();
+    return Stream.of(ports).filter(port -> port != null && !port.isLoopback()).toList();
   }
 
   private static void rejectOrWarn(SecurityConfig security, String refusal, String warning) {

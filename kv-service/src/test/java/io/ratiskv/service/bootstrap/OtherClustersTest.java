@@ -20,6 +20,7 @@ import io.ratiskv.ratis.server.FormerCluster;
 import io.ratiskv.ratis.server.FormerCluster.Verdict;
 import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.Incarnation;
+import io.ratiskv.service.config.Deployment;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
@@ -134,7 +135,8 @@ class OtherClustersTest {
             .build();
     try (DataDirectory data =
         DataDirectory.open(directory, new ServerIdentity("prod", "n2-0123abcd"))) {
-      assertThatThrownBy(() -> FirstStart.run(joining, data, security, status -> {}))
+      assertThatThrownBy(
+              () -> FirstStart.run(joining, Deployment.STANDALONE, data, security, status -> {}))
           .hasMessageContaining("was a member of the cluster before");
     }
   }
@@ -148,7 +150,8 @@ class OtherClustersTest {
             .joins(true)
             .build();
     try (DataDirectory data = DataDirectory.open(directory, ServersSetting.identity(joining))) {
-      assertThatThrownBy(() -> FirstStart.run(joining, data, security, status -> {}))
+      assertThatThrownBy(
+              () -> FirstStart.run(joining, Deployment.STANDALONE, data, security, status -> {}))
           .isInstanceOf(MemberDataLostException.class)
           .hasMessageContaining("n2-2 is already a member");
     }
@@ -237,7 +240,7 @@ class OtherClustersTest {
         ServerConfig.builder("prod", "n2", List.of(config.self()), directory).build();
     Rejoin rejoin = Rejoin.automatic(config, security, status -> {});
     try (DataDirectory data = DataDirectory.open(directory, new ServerIdentity("prod", "n2"))) {
-      FirstStart.run(alone, data, security, status -> {});
+      FirstStart.run(alone, Deployment.STANDALONE, data, security, status -> {});
       long epoch = data.incarnation().epoch();
       members = list(epoch, "n1", "n2-0123abcd");
       await()

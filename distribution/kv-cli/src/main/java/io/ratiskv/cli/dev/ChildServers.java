@@ -60,7 +60,8 @@ final class ChildServers implements Servers {
     try {
       DurableFiles.createDirectory(cluster.data());
       for (ServerConfig server : cluster.servers()) {
-        List<String> words = ServerOptions.words(shell.kv(), "server", server);
+        List<String> words = new ArrayList<>(ServerOptions.words(shell.kv(), "server", server));
+        words.add("--dev");
         children.put(server.self(), start(words, cluster.data().resolve(server.id() + ".log")));
       }
     } catch (IOException e) {

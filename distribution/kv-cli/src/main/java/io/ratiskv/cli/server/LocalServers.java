@@ -7,6 +7,7 @@ import io.ratiskv.cli.console.ShellWords;
 import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.bootstrap.Rejoin;
+import io.ratiskv.service.config.Deployment;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.statemachine.runtime.Fatal;
 import io.ratiskv.statemachine.runtime.TaskThread;
@@ -26,30 +27,33 @@ import java.util.concurrent.TimeUnit;
 public final class LocalServers implements Servers {
   private final Shell shell;
   private final ServerOptions options;
+  private final Deployment deployment;
   private final int count;
   private final List<Running> servers = new ArrayList<>();
   private final TaskThread timer = new TaskThread("kv-idle-memory");
 
   private record Running(KvServer server, ServerPorts ports) {}
 
-  private LocalServers(Shell shell, ServerOptions options, int count) {
+  private LocalServers(Shell shell, ServerOptions options, Deployment deployment, int count) {
     this.shell = shell;
     this.options = options;
+    this.deployment = deployment;
     this.count = count;
   }
 
   /**
-   * Starts the servers, and returns when all of them listen.
+   * Starts servers for development or a trial, and returns when all of them listen.
    *
    * @throws CommandException if a server cannot be started; the others are then stopped
    */
   public static LocalServers start(Shell shell, List<ServerConfig> configs) {
-    return start(shell, new ServerOptions(), configs);
+    return start(shell, new ServerOptions(), Deployment.DEVELOPMENT, configs);
   }
 
   /** Starts servers whose configurations come from these options. */
-  static LocalServers start(Shell shell, ServerOptions options, List<ServerConfig> configs) {
-    LocalServers servers = new LocalServers(shell, options, configs.size());
+  static LocalServers start(
+      Shell shell, ServerOptions options, Deployment deployment, List<ServerConfig> configs) {
+    LocalServers servers = new LocalServers(shell, options, deployment, configs.size());
     StandardStreams.detach();
     new ProcessHalter(shell, configs.get(0).id()).watchMemory();
     try {
@@ -118,7 +122,7 @@ public final class LocalServers implements Servers {
   private Running start(ServerConfig config) {
     ProcessHalter end = new ProcessHalter(shell, config.id());
     try {
-      KvServer server = KvServer.start(config, end);
+      KvServer server = KvServer.start(config, deployment, end);
       try {
         return new Running(server, ServerPorts.open(config, server));
       } catch (IOException | RuntimeException e) {

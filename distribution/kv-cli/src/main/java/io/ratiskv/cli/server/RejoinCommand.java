@@ -9,6 +9,7 @@ import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.service.bootstrap.MemberDataLostException;
 import io.ratiskv.service.bootstrap.Rejoin;
+import io.ratiskv.service.config.Deployment;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.monitor.ServerRelease;
 import io.ratiskv.service.security.Security;
@@ -106,7 +107,7 @@ public final class RejoinCommand implements Callable<Integer> {
 
   private LocalServers start(Rejoin rejoin, ServerConfig config) throws IOException {
     rejoin.makeRoom(config.id()).ifPresent(aside -> shell.say("its data was moved to " + aside));
-    return ServerCommand.start(shell, options, config);
+    return ServerCommand.start(shell, options, Deployment.STANDALONE, config);
   }
 
   private LocalServers rejoin(ServerConfig old, @Nullable ServerConfig renamed) {

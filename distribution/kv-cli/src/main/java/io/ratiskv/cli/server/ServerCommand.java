@@ -4,7 +4,7 @@ import io.ratiskv.cli.config.Setting;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
-import io.ratiskv.ratis.storage.Incarnation;
+import io.ratiskv.service.config.Deployment;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.statemachine.runtime.DaemonThreads;
@@ -12,7 +12,6 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
 import java.util.concurrent.Callable;
-import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -25,8 +24,9 @@ import picocli.CommandLine.Option;
           + " in flight. After a fatal error the server logs the reason and exits; run it under a"
           + " supervisor that restarts it.",
       "Start all servers of a new cluster with the same --cluster and --servers. The"
-          + " cluster starts once all of them run. From then on, the membership is stored in the"
-          + " Raft log."
+          + " cluster starts once all of them run, and 'kv init' has run for one of them. A"
+          + " cluster whose addresses are all loopback addresses needs no 'kv init'. From then on,"
+          + " the membership is stored in the Raft log."
     },
     footer = {
       "",
@@ -48,13 +48,18 @@ public final class ServerCommand implements Callable<Integer> {
       names = "--join",
       description =
           "Join a running cluster instead of bootstrapping a new one, and wait for 'kv member"
-              + " add'. Requires an id that was never used in the cluster. Ignored if the data"
-              + " directory is not new: the server then returns to the cluster of that data.")
+              + " add'. Requires an id that was never used in the cluster. It can stay set after the"
+              + " join. The server does not start if its data is from another epoch than that of"
+              + " the servers that it reaches.")
   private boolean joins;
 
   /** For the child processes of {@code kv dev}, which must not outlive it. */
   @Option(names = "--until-stdin-ends", hidden = true)
   private boolean untilInputEnds;
+
+  /** For the same processes, and for the command that restarts one of them by hand. */
+  @Option(names = "--dev", hidden = true)
+  private boolean isDevelopment;
 
   public ServerCommand(Shell shell) {
     this.shell = shell;
@@ -72,14 +77,8 @@ public final class ServerCommand implements Callable<Integer> {
           ExitCode.USAGE,
           "--join: --servers names this server alone; add the servers of the cluster");
     }
-    if (joins && Incarnation.of(config.data()).filter(Incarnation::isMember).isPresent()) {
-      LoggerFactory.getLogger(ServerCommand.class)
-          .info(
-              "Ignoring --join, because {} is not new: this server returns to the cluster of that"
-                  + " data. To join another cluster, stop the server and move the data elsewhere",
-              config.data());
-    }
-    return Foreground.run(shell, start(shell, options, config));
+    Deployment deployment = isDevelopment ? Deployment.DEVELOPMENT : Deployment.STANDALONE;
+    return Foreground.run(shell, start(shell, options, deployment, config));
   }
 
   /** Exits the process at EOF on standard input, which means that the parent process is gone. */
@@ -93,8 +92,9 @@ public final class ServerCommand implements Callable<Integer> {
   }
 
   /** Starts a server, and prints where it listens. */
-  static LocalServers start(Shell shell, ServerOptions options, ServerConfig config) {
-    LocalServers server = LocalServers.start(shell, options, List.of(config));
+  static LocalServers start(
+      Shell shell, ServerOptions options, Deployment deployment, ServerConfig config) {
+    LocalServers server = LocalServers.start(shell, options, deployment, List.of(config));
     Member self = config.self();
     String others =
         (config.http() == null ? "" : ", HTTP " + config.http())
