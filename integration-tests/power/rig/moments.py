@@ -200,8 +200,8 @@ def install(cluster: Cluster) -> None:
 def stalled_install(cluster: Cluster) -> None:
     """Only the installing thread hangs, so the server can raise its record beyond what its disk has."""
     outdated = _outdate(cluster)
-    # The old snapshots and the log are replaced in the first few calls, so half of the cuts aim at those.
-    calls = cluster.dice.choice([4, INSTALL_CALLS[cluster.engine] // 2])
+    # The received directory is synced and renamed in the first few calls, so half of the cuts aim at those.
+    calls = cluster.dice.choice([8, INSTALL_CALLS[cluster.engine] // 2])
     trip = Trip("rename */tmp/snapshot-*", Action.STALL, cluster.dice.randrange(calls))
     before = outdated.recorded_index()
     outdated.start(cluster.servers, trip)
