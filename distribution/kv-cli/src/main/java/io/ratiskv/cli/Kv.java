@@ -36,6 +36,7 @@ import io.ratiskv.cli.diagnose.DuCommand;
 import io.ratiskv.cli.diagnose.LeasesCommand;
 import io.ratiskv.cli.diagnose.TopCommand;
 import io.ratiskv.cli.server.EventLoops;
+import io.ratiskv.cli.server.InitCommand;
 import io.ratiskv.cli.server.RedisCommand;
 import io.ratiskv.cli.server.RejoinCommand;
 import io.ratiskv.cli.server.ServerCommand;
@@ -145,6 +146,7 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
 
     add(CommandGroup.SERVERS, "dev", () -> new DevCommand(shell));
     add(CommandGroup.SERVERS, "server", () -> new ServerCommand(shell));
+    add(CommandGroup.SERVERS, "init", () -> new InitCommand(shell));
     add(CommandGroup.SERVERS, "rejoin", () -> new RejoinCommand(shell));
     add(CommandGroup.SERVERS, "redis", () -> new RedisCommand(shell));
 

@@ -205,6 +205,8 @@ public final class SnapshotFiles implements SnapshotStorage {
           for (SnapshotFile received : SnapshotFile.list(transfer)) {
             force(received);
           }
+          // Ratis renames this directory, which must not reach the disk without its entries.
+          DurableFiles.forceDirectory(transfer);
         }
       } catch (NoSuchFileException e) {
         // An abandoned transfer is being deleted.

@@ -92,6 +92,26 @@ class SnapshotFilesTest {
   }
 
   @Test
+  void aReceivedSnapshotAndItsDirectoryAreSyncedBeforeRatisRenamesThatDirectory()
+      throws IOException {
+    Path transfer = Files.createDirectories(root.resolve("tmp/snapshot-1"));
+    Path received = Files.createFile(transfer.resolve("snapshot.3_10"));
+    Path events = root.resolve("syncs.jfr");
+
+    try (Recording syncs = new Recording()) {
+      syncs.enable("jdk.FileForce").withoutThreshold();
+      syncs.start();
+      files.forceReceived();
+      syncs.stop();
+      syncs.dump(events);
+    }
+
+    assertThat(RecordingFile.readAllEvents(events))
+        .extracting(event -> event.getString("path"))
+        .contains(received.toString(), transfer.toString());
+  }
+
+  @Test
   void theOlderSnapshotIsLoadedIfTheNewestIsCorrupt() throws IOException {
     snapshotAt(10);
     snapshotAt(20);
