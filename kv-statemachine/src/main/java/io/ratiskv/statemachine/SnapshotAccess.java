@@ -9,6 +9,7 @@ import io.ratiskv.statemachine.snapshot.LogRetention;
 import io.ratiskv.statemachine.snapshot.SnapshotContent;
 import io.ratiskv.statemachine.snapshot.SnapshotCounts;
 import io.ratiskv.statemachine.snapshot.SnapshotFile;
+import io.ratiskv.statemachine.snapshot.SnapshotSpace;
 import io.ratiskv.statemachine.snapshot.SnapshotStorage;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -53,6 +54,11 @@ public final class SnapshotAccess {
    */
   public boolean isDueWhenIdle() {
     return scheduler.isDueWhenIdle();
+  }
+
+  /** Takes snapshots sooner if the memory engine's disk is short. Call it twice per second. */
+  public void adaptTo(SnapshotSpace space) {
+    scheduler.adaptTo(space);
   }
 
   /** Returns whether a requested snapshot has not started yet. */

@@ -3,6 +3,7 @@ package io.ratiskv.statemachine;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.snapshot.LogRetention;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.SnapshotSpace;
 import io.ratiskv.statemachine.snapshot.SnapshotStorage;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
@@ -37,6 +38,11 @@ final class SnapshotScheduler {
 
   /** The time that applying those entries took. */
   private long nanosSince;
+
+  /** The size of the data when the last snapshot started. */
+  private long snapshotDataBytes;
+
+  private volatile SnapshotSpace space = SnapshotSpace.AMPLE;
 
   /** Whether the last snapshot has left too much log, as after a start with a smaller heap. */
   private volatile boolean isLogTooLong;
@@ -76,6 +82,16 @@ final class SnapshotScheduler {
     entriesSince = 0;
     bytesSince = 0;
     nanosSince = 0;
+    snapshotDataBytes = state.get().dataBytes();
+  }
+
+  /** Records the latest measurement of the memory engine's disk. Thread-safe. */
+  void adaptTo(SnapshotSpace measured) {
+    space = measured;
+  }
+
+  private boolean isDueForSpace() {
+    return space.isSnapshotDue(bytesSince, snapshotDataBytes - state.get().dataBytes());
   }
 
   /** Counts an applied entry, and the time it took. The caller must hold the apply lock. */
@@ -103,7 +119,7 @@ final class SnapshotScheduler {
   boolean isDueWhenIdle() {
     applying.lock();
     try {
-      return policy.isDueWhenIdle(bytesSince, storage.latestBytes());
+      return policy.isDueWhenIdle(bytesSince, storage.latestBytes()) || isDueForSpace();
     } finally {
       applying.unlock();
     }
@@ -136,6 +152,7 @@ final class SnapshotScheduler {
 
   private boolean isDue() {
     return policy.isDue(bytesSince, entriesSince, storage.latestBytes())
+        || isDueForSpace()
         || (isLogTooLong && entriesSince > 0)
         || nanosSince >= storage.maxReplayNanos();
   }

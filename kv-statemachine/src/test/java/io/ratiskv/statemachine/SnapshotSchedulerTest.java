@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.snapshot.LogRetention;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.SnapshotSpace;
 import io.ratiskv.statemachine.snapshot.SnapshotStorage;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.locks.ReentrantLock;
@@ -48,6 +49,17 @@ class SnapshotSchedulerTest {
     isWanted = true;
 
     assertThat(scheduler.isRequested()).isTrue();
+    scheduler.afterEntries(new LogRetention());
+    assertThat(snapshots).isOne();
+  }
+
+  @Test
+  void aShortDiskCausesASnapshotBeforeThePolicyDoes() {
+    scheduler.count(10 << 20, 0);
+    scheduler.afterEntries(new LogRetention());
+    assertThat(snapshots).isZero();
+
+    scheduler.adaptTo(new SnapshotSpace(40 << 20, 10 << 20, 0, 0));
     scheduler.afterEntries(new LogRetention());
     assertThat(snapshots).isOne();
   }

@@ -3,6 +3,7 @@ package io.ratiskv.it.chaos;
 import io.ratiskv.client.DeadlineExceededException;
 import io.ratiskv.client.FencedException;
 import io.ratiskv.client.KvException;
+import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.OverloadedException;
 import io.ratiskv.client.SessionExpiredException;
 import io.ratiskv.client.UnavailableException;
@@ -33,6 +34,10 @@ final class ExpectedFailures {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     if (cause instanceof KvException known && FAILURES.contains(known.getClass())) {
       return known;
+    }
+    // A leader rejects growth between the filling of its disk and its exit.
+    if (cause instanceof LimitExceededException full && full.toString().contains("disk")) {
+      return full;
     }
     throw new AssertionError("no fault explains that a call failed so: " + cause, failure);
   }

@@ -17,15 +17,17 @@ import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the limits that follow from the disks of servers on RocksDB. */
+/** Tests the limits that follow from the disks of the servers. */
 @Slow
 class DiskLimitsIT {
   private static final int MIB = 1 << 20;
@@ -107,6 +109,41 @@ class DiskLimitsIT {
             () ->
                 servers.status(0).storage().diskBytes() < 3 * MIB
                     && !servers.status(0).storage().diskLow());
+        Eventually.until("a put succeeds", () -> tryPut(kv, value));
+        assertThat(servers.halts).isEmpty();
+      }
+    }
+  }
+
+  @Test
+  void theMemoryEngineRejectsGrowthBeforeItsFilesFillAFollowersDiskUntilKeysAreDeleted()
+      throws IOException {
+    Tool.TMPFS.require();
+    try (SmallDisks disks = new SmallDisks();
+        Servers servers = new Servers(directory, Servers.members(2))) {
+      Files.createSymbolicLink(
+          servers.data(1), Files.createDirectory(disks.mount("disk", 32).resolve("data")));
+      servers.bootstrap(MEMORY, MEMORY);
+      servers.elect(0);
+      try (KvClient kv = servers.client().build()) {
+        byte[] value = new byte[MIB / 16];
+        assertThatThrownBy(
+                () -> {
+                  for (int i = 0; i < 512; i++) {
+                    kv.put("k" + i, value);
+                    // The leader first asks for the disk half a second after its election.
+                    LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
+                  }
+                })
+            .hasMessageContaining("the disk of n1, which the quorum needs, is nearly full");
+        // Rejected writes reach the log too.
+        for (int i = 0; i < 128; i++) {
+          tryPut(kv, value);
+        }
+        assertThat(kv.get("k0").found()).isTrue();
+
+        kv.deleteRange(KeyRange.all());
+
         Eventually.until("a put succeeds", () -> tryPut(kv, value));
         assertThat(servers.halts).isEmpty();
       }

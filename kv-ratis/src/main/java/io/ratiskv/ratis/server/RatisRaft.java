@@ -17,6 +17,7 @@ import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.EngineStatus;
 import io.ratiskv.statemachine.snapshot.SnapshotContent;
 import io.ratiskv.statemachine.snapshot.SnapshotCounts;
+import io.ratiskv.statemachine.snapshot.SnapshotSpace;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -289,6 +290,11 @@ public final class RatisRaft implements Raft {
   /** Returns the state of the storage engine. May block on the disk. */
   public EngineStatus engineStatus() {
     return machine().snapshots().engineStatus();
+  }
+
+  /** Takes snapshots sooner if the memory engine's disk is short. Call it twice per second. */
+  public void adaptSnapshotsTo(SnapshotSpace space) {
+    machine().snapshots().adaptTo(space);
   }
 
   /** Returns the progress of the oldest long step; null if there is none. */

@@ -74,16 +74,18 @@ public final class MemberDisks implements AutoCloseable {
   /** Adds this server's disk to its bootstrap state. */
   public BootstrapState addTo(BootstrapState state) {
     DiskSpace space = own.get();
-    return space.capacity() == 0
-        ? state
-        : state.toBuilder()
-            .setDisk(
-                BootstrapState.Disk.newBuilder()
-                    .setFreeBytes(space.free())
-                    .setCapacityBytes(space.capacity())
-                    .setDatabaseBytes(space.database())
-                    .setTemporaryBytes(space.temporary()))
-            .build();
+    BootstrapState.Disk.Builder disk =
+        BootstrapState.Disk.newBuilder()
+            .setFreeBytes(space.free())
+            .setCapacityBytes(space.capacity())
+            .setDatabaseBytes(space.database())
+            .setTemporaryBytes(space.temporary());
+    if (space.headroom() != Long.MAX_VALUE) {
+      disk.setHeadroomBytes(space.headroom());
+    } else if (space.capacity() == 0) {
+      return state;
+    }
+    return state.toBuilder().setDisk(disk).build();
   }
 
   /** Asks the followers, without waiting for them. Call it twice per second. */
@@ -173,7 +175,8 @@ public final class MemberDisks implements AutoCloseable {
                   disk.getFreeBytes(),
                   disk.getCapacityBytes(),
                   disk.getDatabaseBytes(),
-                  disk.getTemporaryBytes());
+                  disk.getTemporaryBytes(),
+                  disk.hasHeadroomBytes() ? disk.getHeadroomBytes() : Long.MAX_VALUE);
           validUntilNanos = System.nanoTime() + RECENT.toNanos();
         } else {
           // A server that still waits for its first start lists its configured members.

@@ -12,8 +12,10 @@ import java.util.function.BinaryOperator;
  */
 public record QuorumDisk(String server, boolean isOwn, DiskSpace space) {
   private static final Comparator<QuorumDisk> BY_SPACE =
-      Comparator.comparingLong(
-          disk -> disk.space.isLow() ? disk.space.free() + disk.space.temporary() : Long.MAX_VALUE);
+      Comparator.<QuorumDisk>comparingLong(
+              disk ->
+                  disk.space.isLow() ? disk.space.free() + disk.space.temporary() : Long.MAX_VALUE)
+          .thenComparingLong(disk -> disk.space.maxWriteBytesPerSecond());
 
   /**
    * Returns the disk that limits the writes: the fullest of the leader and of the quorum with the

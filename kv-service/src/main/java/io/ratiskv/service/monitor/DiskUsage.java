@@ -5,10 +5,12 @@ import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.database.DiskSpace;
 import io.ratiskv.statemachine.runtime.TaskThread;
 import io.ratiskv.statemachine.snapshot.EngineStatus;
-import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.SnapshotSpace;
 import io.ratiskv.statemachine.snapshot.StorageConfig;
 import java.io.File;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.function.Supplier;
 
 /**
@@ -20,7 +22,7 @@ public final class DiskUsage implements AutoCloseable {
   private static final Duration PERIOD = Duration.ofMillis(500);
 
   /** About what a snapshot file adds to each key and value: lengths, a version and an expiry. */
-  private static final long SNAPSHOT_BYTES_PER_KEY = 32;
+  private static final long SNAPSHOT_BYTES_PER_KEY = 16;
 
   private final TaskThread measuring = new TaskThread("kv-disk");
   private volatile Sizes sizes;
@@ -31,61 +33,67 @@ public final class DiskUsage implements AutoCloseable {
    * @param log the Raft log, preallocated space included
    * @param free the free space of the disk
    * @param capacity the size of the disk; 0 if it is unknown
-   * @param nextSnapshot the estimated size of a snapshot file of the current data
+   * @param snapshots the space of the memory engine; {@link SnapshotSpace#AMPLE} for rocksdb
    */
-  public record Sizes(long log, long free, long capacity, EngineStatus engine, long nextSnapshot) {
-    /** Describes a server whose next snapshot is as large as its last. */
-    public Sizes(long log, long free, long capacity, EngineStatus engine) {
-      this(log, free, capacity, engine, engine.diskBytes());
-    }
-
-    /**
-     * Returns whether the disk is nearly full. With the memory engine that limits no write, and
-     * means that less than {@link #neededInMemory} is free.
-     */
+  public record Sizes(
+      long log, long free, long capacity, EngineStatus engine, SnapshotSpace snapshots) {
+    /** Returns whether the disk is nearly full. */
     public boolean isLow() {
-      return isOnDisk() ? space().isLow() : capacity > 0 && free < neededInMemory();
-    }
-
-    /** Returns what the memory engine needs for its next snapshot and for the log until then. */
-    long neededInMemory() {
-      return nextSnapshot + Math.max(SnapshotPolicy.DEFAULT.logBytes(), nextSnapshot / 2);
+      return space().isLow();
     }
 
     boolean isOnDisk() {
       return engine.engine() == StorageConfig.Engine.ROCKSDB;
     }
 
-    /** Returns the space of the rocksdb engine. That of the memory engine counts as unknown. */
+    /** Returns the space by which the leader limits the writes. */
     public DiskSpace space() {
-      return new DiskSpace(
-          free, isOnDisk() ? capacity : 0, engine.diskBytes(), engine.temporaryBytes());
-    }
-
-    private static Sizes of(RatisRaft raft) {
-      File directory = raft.logDirectory().toFile();
-      File[] segments = directory.listFiles((in, name) -> name.startsWith("log_"));
-      long log = 0;
-      for (File segment : segments == null ? new File[0] : segments) {
-        log += segment.length();
-      }
-      KvState state = raft.state();
-      return new Sizes(
-          log,
-          directory.getUsableSpace(),
-          directory.getTotalSpace(),
-          raft.engineStatus(),
-          state.bytes() + SNAPSHOT_BYTES_PER_KEY * state.keys());
+      return isOnDisk()
+          ? new DiskSpace(free, capacity, engine.diskBytes(), engine.temporaryBytes())
+          : new DiskSpace(free, 0, 0, 0, snapshots.headroom());
     }
   }
 
+  /** Measures a server's disk, and passes each result on to its schedule of snapshots. */
   public DiskUsage(RatisRaft raft) {
-    this(() -> Sizes.of(raft), PERIOD);
+    this(
+        () -> {
+          Sizes sizes = measure(raft);
+          raft.adaptSnapshotsTo(sizes.snapshots());
+          return sizes;
+        },
+        PERIOD);
+  }
+
+  /** The order of the steps lets a file that is moved or deleted meanwhile count at least once. */
+  private static Sizes measure(RatisRaft raft) {
+    Path directory = raft.logDirectory();
+    long log = bytesIn(directory, "log_");
+    long snapshots =
+        bytesIn(directory.resolveSibling("tmp"), "snapshot.")
+            + bytesIn(directory.resolveSibling("sm"), "snapshot.");
+    long free = directory.toFile().getUsableSpace();
+    long capacity = directory.toFile().getTotalSpace();
+    EngineStatus engine = raft.engineStatus();
+    KvState state = raft.state();
+    long next = state.bytes() + SNAPSHOT_BYTES_PER_KEY * state.keys();
+    return new Sizes(
+        log,
+        free,
+        capacity,
+        engine,
+        capacity > 0 && engine.engine() == StorageConfig.Engine.MEMORY
+            ? new SnapshotSpace(free, log, snapshots, next)
+            : SnapshotSpace.AMPLE);
+  }
+
+  private static long bytesIn(Path directory, String prefix) {
+    File[] files = directory.toFile().listFiles((in, name) -> name.startsWith(prefix));
+    return files == null ? 0 : Arrays.stream(files).mapToLong(File::length).sum();
   }
 
   /** Measures once synchronously, then periodically in the background. */
   DiskUsage(Supplier<Sizes> measure, Duration period) {
-
     this.sizes = measure.get();
     measuring.every(period, () -> sizes = measure.get());
   }

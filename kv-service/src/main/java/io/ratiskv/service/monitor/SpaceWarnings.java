@@ -46,9 +46,10 @@ public final class SpaceWarnings {
       log.accept(
           "the disk is nearly full: "
               + (disk.free() >> 20)
-              + " MiB are free, but the log and the next snapshot need about "
-              + (disk.neededInMemory() >> 20)
-              + " MiB. The server exits when it cannot write its log. Free disk space");
+              + " MiB are free, but the snapshots and the log need about "
+              + ((disk.free() - disk.snapshots().headroom()) >> 20)
+              + " MiB. While the quorum needs this server, writes that grow the data are rejected."
+              + " Free disk space or delete keys");
     }
   }
 

@@ -1,5 +1,6 @@
 package io.ratiskv.service.admin;
 
+import io.ratiskv.statemachine.snapshot.SnapshotSpace;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.BootstrapState;
@@ -53,7 +54,7 @@ class DefaultDataLimitTest {
               limits,
               directory.resolve(id),
               isRestored,
-              () -> new DiskUsage.Sizes(0, free, capacity, status),
+              () -> new DiskUsage.Sizes(0, free, capacity, status, SnapshotSpace.AMPLE),
               () -> setAside,
               () -> servers.stream().filter(each -> !each.id.equals(id)).map(Server::ask).toList(),
               bytes -> derived = bytes);

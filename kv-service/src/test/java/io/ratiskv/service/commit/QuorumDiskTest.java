@@ -26,6 +26,18 @@ class QuorumDiskTest {
   }
 
   @Test
+  void theMemoryEngineSlowsWritesAsItsHeadroomShrinksAndThenStopsGrowth() {
+    QuorumDisk tight = new QuorumDisk("tight", false, new DiskSpace(1 << 30, 0, 0, 0, 800 << 20));
+    QuorumDisk outgrown = new QuorumDisk("outgrown", false, new DiskSpace(1 << 30, 0, 0, 0, -1));
+
+    assertThat(QuorumDisk.limiting(LEADER, List.of(tight, AMPLE), 1)).isEqualTo(LEADER);
+    assertThat(QuorumDisk.limiting(LEADER, List.of(outgrown, tight), 1)).isEqualTo(tight);
+    assertThat(tight.space().isLow()).isFalse();
+    assertThat(tight.space().maxWriteBytesPerSecond()).isEqualTo(100 << 20);
+    assertThat(outgrown.space().isLow()).isTrue();
+  }
+
+  @Test
   void theLeadersDiskAlwaysCounts() {
     assertThat(QuorumDisk.limiting(LOW, List.of(AMPLE, AMPLE), 1)).isEqualTo(LOW);
   }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.snapshot.EngineStatus;
+import io.ratiskv.statemachine.snapshot.SnapshotSpace;
 import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
@@ -31,7 +32,7 @@ class DiskUsageTest {
         throw new IllegalStateException(e);
       }
     }
-    return new DiskUsage.Sizes(time, 0, 0, engine(Engine.MEMORY));
+    return new DiskUsage.Sizes(time, 0, 0, engine(Engine.MEMORY), SnapshotSpace.AMPLE);
   }
 
   @Test
@@ -51,7 +52,8 @@ class DiskUsageTest {
   }
 
   private static boolean isLow(long free, long capacity, Engine engine) {
-    return new DiskUsage.Sizes(0, free, capacity, engine(engine)).isLow();
+    SnapshotSpace snapshots = new SnapshotSpace(free, 0, 0, 100_000);
+    return new DiskUsage.Sizes(0, free, capacity, engine(engine), snapshots).isLow();
   }
 
   @Test
@@ -64,9 +66,8 @@ class DiskUsageTest {
   }
 
   @Test
-  void withTheMemoryEngineADiskIsLowIfItCannotHoldTheLogUntilTheNextSnapshot() {
-    assertThat(isLow((64 << 20) - 1, 1L << 40, Engine.MEMORY)).isTrue();
-    assertThat(isLow(64 << 20, 1L << 40, Engine.MEMORY)).isFalse();
-    assertThat(isLow(0, 0, Engine.MEMORY)).as("a disk of unknown size").isFalse();
+  void aSmallStoreInMemoryTakesWritesOnALargeDiskThatIsNearlyFull() {
+    assertThat(isLow(10 << 20, 1L << 40, Engine.MEMORY)).isFalse();
+    assertThat(isLow(1 << 20, 1L << 40, Engine.MEMORY)).isTrue();
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.snapshot.EngineStatus;
+import io.ratiskv.statemachine.snapshot.SnapshotSpace;
 import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,20 +18,19 @@ class SpaceWarningsTest {
 
   private static DiskUsage.Sizes disk(long free) {
     EngineStatus engine = new EngineStatus(Engine.MEMORY, 0, Database.Counters.NONE, 0);
-    return new DiskUsage.Sizes(0, free, 1000 * MIB, engine, 200 * MIB);
+    return new DiskUsage.Sizes(
+        0, free, 1000 * MIB, engine, new SnapshotSpace(free, 0, 0, 200 * MIB));
   }
 
   @Test
-  void theMemoryEngineWarnsWhileItsNextSnapshotStillFitsAndLimitsNoWrite() {
-    warnings.checkDisk(disk(300 * MIB), 0);
+  void theMemoryEngineWarnsOncePerIntervalWhileItsFilesWouldOutgrowTheDisk() {
+    warnings.checkDisk(disk(932 * MIB), 0);
     assertThat(lines).isEmpty();
 
-    warnings.checkDisk(disk(299 * MIB), 0);
+    warnings.checkDisk(disk(931 * MIB), 0);
     warnings.checkDisk(disk(MIB), 1);
 
-    assertThat(lines).singleElement().asString().contains("299 MiB are free", "about 300 MiB");
-    assertThat(disk(MIB).isLow()).isTrue();
-    assertThat(disk(MIB).space().isLow()).isFalse();
+    assertThat(lines).singleElement().asString().contains("931 MiB are free", "about 932 MiB");
   }
 
   @Test

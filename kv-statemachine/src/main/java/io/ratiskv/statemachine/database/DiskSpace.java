@@ -1,14 +1,22 @@
 package io.ratiskv.statemachine.database;
 
 /**
- * The space of a disk engine at one moment, in bytes, and the rules that divide it.
+ * The space of a server at one moment, in bytes, and the rules that divide it. The memory engine
+ * has no database, and reports only {@code free} and {@code headroom}.
  *
  * @param capacity the size of the disk; 0 if it is unknown
  * @param database the size of the database's files
  * @param temporary the part of {@code database} that running compactions have written. They free at
  *     least about as much when they end
+ * @param headroom the space that the files of the memory engine leave at their peak, which can be
+ *     negative; {@link Long#MAX_VALUE} for a database
  */
-public record DiskSpace(long free, long capacity, long database, long temporary) {
+public record DiskSpace(long free, long capacity, long database, long temporary, long headroom) {
+  /** With more headroom, the writes between two measurements cannot use it up. */
+  private static final long AMPLE_HEADROOM_BYTES = 2L << 30;
+
+  private static final long MIN_WRITE_BYTES_PER_SECOND = 4 << 20;
+
   /** This much free space is enough for seals and compactions on a disk of any size. */
   private static final long MAX_RESERVE_BYTES = 4L << 30;
 
@@ -26,6 +34,11 @@ public record DiskSpace(long free, long capacity, long database, long temporary)
 
   /** What an early seal and the log before it take. The log is purged in whole segments. */
   private static final long SEAL_AND_LOG_BYTES = 32L << 20;
+
+  /** Describes a database. */
+  public DiskSpace(long free, long capacity, long database, long temporary) {
+    this(free, capacity, database, temporary, Long.MAX_VALUE);
+  }
 
   /** Describes a database that is not being compacted. */
   public DiskSpace(long free, long capacity, long database) {
@@ -46,7 +59,7 @@ public record DiskSpace(long free, long capacity, long database, long temporary)
     long forCompaction = Math.min(settled().database, 2 * COMPACTION_BYTES);
     long needed = forCompaction + MIN_WORKING_BYTES + settled().database / 4;
     long affordable = Math.max(Math.min(capacity / 20, MAX_RESERVE_BYTES), forCompaction);
-    return capacity > 0 && settled().free < Math.min(needed, affordable);
+    return headroom < 0 || (capacity > 0 && settled().free < Math.min(needed, affordable));
   }
 
   /**
@@ -68,7 +81,11 @@ public record DiskSpace(long free, long capacity, long database, long temporary)
 
   /** Returns the rate of writes that leaves compactions and the next measurement enough time. */
   public long maxWriteBytesPerSecond() {
-    return isLow() ? Math.max(4 << 20, free / 16) : Long.MAX_VALUE;
+    if (headroom < AMPLE_HEADROOM_BYTES) {
+      // Each new byte takes 4.5 bytes of headroom, and a measurement can be over a second old.
+      return Math.max(MIN_WRITE_BYTES_PER_SECOND, Math.max(headroom / 8, free / 32));
+    }
+    return isLow() ? Math.max(MIN_WRITE_BYTES_PER_SECOND, free / 16) : Long.MAX_VALUE;
   }
 
   /** Returns how much a partial compaction may write. The rest is for concurrent writes. */

@@ -16,6 +16,9 @@ final class HeldLog {
   private long uncountedBytes;
   private volatile long spareBytes;
 
+  /** The free space that the next snapshot leaves to the log. */
+  private volatile long logRoomBytes;
+
   /**
    * Starts over at a snapshot that was loaded. The entries after it are counted as they are
    * applied.
@@ -44,6 +47,12 @@ final class HeldLog {
   /** Records the disk's free space after a snapshot, and that snapshot's size. Thread-safe. */
   void snapshotWritten(long freeBytes, long snapshotBytes) {
     spareBytes = Math.max(0, freeBytes - 2 * snapshotBytes);
+    logRoomBytes = freeBytes - snapshotBytes;
+  }
+
+  /** Returns whether another interval like the last fits on the disk without a purge. */
+  boolean canDelayPurge() {
+    return logRoomBytes >= uncountedBytes;
   }
 
   /**

@@ -10,6 +10,7 @@ import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import io.ratiskv.statemachine.runtime.DaemonThreads;
 import io.ratiskv.statemachine.runtime.DurableFiles;
 import io.ratiskv.statemachine.runtime.TaskMonitor;
+import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -236,9 +237,12 @@ public final class SnapshotFiles implements SnapshotStorage {
   @Override
   public long purgeable(LogRetention retention) {
     long finished = finished();
-    return finished < 0
-        ? finished
-        : held.limit(retention.limit(finished), retention.backup().neededIndex());
+    if (finished < 0) {
+      return finished;
+    }
+    long forFollowers = retention.limit(finished);
+    return held.limit(
+        held.canDelayPurge() ? forFollowers : finished, retention.backup().neededIndex());
   }
 
   /**
@@ -254,9 +258,11 @@ public final class SnapshotFiles implements SnapshotStorage {
   private long take(SnapshotView view, CompletableFuture<Long> request) {
     long begun = System.nanoTime();
     try {
+      makeRoom(
+          SnapshotFile.estimateLength(view.summary().keys(), view.summary().bytes()), freeBytes());
       write(view);
       long purgeable = prune();
-      held.snapshotWritten(groupDirectory().toFile().getUsableSpace(), latestBytes());
+      held.snapshotWritten(freeBytes(), latestBytes());
       long millis = counter.taken(begun);
       LOG.info("took a snapshot at index {} in {} ms", view.index(), millis);
       request.complete(view.index());
@@ -273,6 +279,33 @@ public final class SnapshotFiles implements SnapshotStorage {
       request.completeExceptionally(e);
       throw e;
     }
+  }
+
+  /** Returns the free space of the disk. Some file systems report no size, and count as empty. */
+  private long freeBytes() {
+    File disk = groupDirectory().toFile();
+    return disk.getTotalSpace() > 0 ? disk.getUsableSpace() : Long.MAX_VALUE;
+  }
+
+  /**
+   * Keeps a snapshot from filling the disk, which would fail a write to the log and so stop the
+   * server. If it helps, this deletes the older snapshot before the new one is written.
+   *
+   * @throws IOException if the snapshot does not fit, in which case nothing is deleted
+   */
+  void makeRoom(long snapshotBytes, long freeBytes) throws IOException {
+    // The log grows meanwhile.
+    long needed = snapshotBytes + snapshotBytes / 8;
+    if (freeBytes >= needed) {
+      return;
+    }
+    List<SnapshotFile> files = SnapshotFile.list(snapshotDirectory());
+    if (files.size() < KEPT || freeBytes + Files.size(files.get(KEPT - 1).file()) < needed) {
+      throw new IOException(
+          "the snapshot needs about %d bytes, but the disk has only %d bytes free. Free disk space or delete keys"
+              .formatted(needed, freeBytes));
+    }
+    Files.delete(files.get(KEPT - 1).file());
   }
 
   /** Writes a snapshot, and publishes it unless there is a newer one by now. */

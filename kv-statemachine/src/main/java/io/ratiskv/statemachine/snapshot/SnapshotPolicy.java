@@ -20,7 +20,7 @@ public record SnapshotPolicy(long logBytes, long logEntries) {
   private static final long MIN_BYTES_WHEN_IDLE = 1 << 20;
 
   /** The log spans two snapshot intervals, and grows further while a snapshot is written. */
-  private static final int INTERVALS = 3;
+  static final int INTERVALS = 3;
 
   /**
    * 64 MiB or a million entries, which a restart applies within a few seconds. The number of

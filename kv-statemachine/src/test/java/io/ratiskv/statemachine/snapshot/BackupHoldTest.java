@@ -44,6 +44,16 @@ class BackupHoldTest {
   }
 
   @Test
+  void aPurgeWaitsForAFollowerOnlyWhileTheNextSnapshotAndIntervalFit() {
+    log.snapshotBegun(10, 50 * MIB);
+    log.snapshotWritten(150 * MIB, 100 * MIB);
+    assertThat(log.canDelayPurge()).isTrue();
+
+    log.snapshotWritten(149 * MIB, 100 * MIB);
+    assertThat(log.canDelayPurge()).isFalse();
+  }
+
+  @Test
   void aRestartHoldsTheWholeLogOnlyIfABackupRanInTheLastDay() throws IOException {
     start().renew(10);
     assertThat(start().neededIndex()).isZero();

@@ -92,6 +92,21 @@ class SnapshotFilesTest {
   }
 
   @Test
+  void theOlderSnapshotIsDeletedEarlyOnlyIfThatLetsTheNextOneFit() throws IOException {
+    snapshotAt(10);
+    snapshotAt(20);
+
+    files.makeRoom(800, 900);
+    assertThatThrownBy(() -> files.makeRoom(800_000, 899))
+        .hasMessageContainingAll("900000 bytes", "899 bytes free");
+    assertThat(names()).containsExactly("snapshot.3_10", "snapshot.3_20");
+
+    files.makeRoom(800, 899);
+    assertThatThrownBy(() -> files.makeRoom(800, 899)).isInstanceOf(IOException.class);
+    assertThat(names()).containsExactly("snapshot.3_20");
+  }
+
+  @Test
   void theOlderSnapshotIsLoadedIfTheNewestIsCorrupt() throws IOException {
     snapshotAt(10);
     snapshotAt(20);
