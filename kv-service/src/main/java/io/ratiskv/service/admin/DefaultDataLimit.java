@@ -23,10 +23,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Derives the default of {@code max-data} from the smallest disk, once all members use the rocksdb
- * engine. Any server may become the leader, so each asks all others, and keeps the result in a
- * file. While a member does not respond, the limit cannot rise, and falls only to what another
- * member has learned. Thread-safe.
+ * Derives the {@code max-data} that is in effect from the members. Any server may become the
+ * leader, so each asks all others. The limit is never more than the {@link MemberHeaps} can hold.
+ *
+ * <p>Once all members use the rocksdb engine, the default follows from the smallest disk, and is
+ * kept in a file. While a member does not respond, that default cannot rise, and falls only to what
+ * another member has learned. Thread-safe.
  */
 public final class DefaultDataLimit implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DefaultDataLimit.class);
@@ -34,6 +36,9 @@ public final class DefaultDataLimit implements AutoCloseable {
 
   /** The members are asked every second until all have responded, and then this often. */
   private static final int SETTLED_PERIOD_SECONDS = 5;
+
+  /** The members are also asked every second at first, because they often start together. */
+  private static final int STARTING_SECONDS = 10;
 
   private final ServiceLimits limits;
   private final Path file;
@@ -50,7 +55,10 @@ public final class DefaultDataLimit implements AutoCloseable {
   /** The least {@link #ownBytes} of all members, or {@link #UNKNOWN}. */
   private volatile long clusterBytes = UNKNOWN;
 
-  /** The content of the file. Guarded by this, as is the next field. */
+  /** Guarded by this, as are the next two fields. */
+  private final MemberHeaps heaps;
+
+  /** The content of the file. */
   private String saved = "";
 
   private boolean isClosed;
@@ -67,7 +75,7 @@ public final class DefaultDataLimit implements AutoCloseable {
    *     a rejoin would lower the limit below the data that the cluster already has
    * @param others asks the other members, with an empty element for each that does not respond; may
    *     block for seconds
-   * @param listener receives the limit in bytes, or 0 while it cannot be derived from the disks
+   * @param listener receives the limit that is in effect, in bytes
    */
   public DefaultDataLimit(
       ServiceLimits limits,
@@ -85,16 +93,24 @@ public final class DefaultDataLimit implements AutoCloseable {
     this.listener = listener;
     boolean isOnDisk = disk.get().engine().engine() == StorageConfig.Engine.ROCKSDB;
     this.isDerived = isOnDisk && limits.isDataDefault();
+    // An embedded member's default is less than its heap can hold, to leave room for the
+    // application.
+    long onHeap = limits.isDataDefault() ? limits.dataBytes() : limits.heapDataBytes();
+    this.heaps = new MemberHeaps(isOnDisk ? 0 : onHeap);
     if (isDerived) {
       load();
       measure();
       if (isRestored && clusterBytes == UNKNOWN) {
         clusterBytes = ownBytes;
       }
-      listener.accept(Math.max(0, clusterBytes));
     } else {
       ownBytes = isOnDisk ? limits.dataBytes() : 0;
     }
+    report();
+  }
+
+  private synchronized void report() {
+    listener.accept(heaps.lower(Math.max(clusterBytes, limits.dataBytes())));
   }
 
   private synchronized void load() {
@@ -123,22 +139,32 @@ public final class DefaultDataLimit implements AutoCloseable {
     }
   }
 
-  /** Starts asking the other members, unless the limit is set or the engine is another. */
+  /** Starts asking the other members. */
   public void start() {
-    if (isDerived) {
-      var unused = polling.scheduleWithFixedDelay(this::poll, 0, 1, TimeUnit.SECONDS);
-    }
+    var unused = polling.scheduleWithFixedDelay(this::poll, 0, 1, TimeUnit.SECONDS);
   }
 
   private void poll() {
-    if (seconds++ % SETTLED_PERIOD_SECONDS == 0 || clusterBytes == UNKNOWN) {
+    if (seconds++ % SETTLED_PERIOD_SECONDS == 0
+        || seconds < STARTING_SECONDS
+        || (isDerived && clusterBytes == UNKNOWN)) {
       update();
     }
   }
 
   void update() {
-    measure();
     List<Optional<BootstrapState>> replies = others.get();
+    if (isDerived) {
+      deriveFromDisks(replies);
+    }
+    synchronized (this) {
+      heaps.update(replies);
+      report();
+    }
+  }
+
+  private void deriveFromDisks(List<Optional<BootstrapState>> replies) {
+    measure();
     long least = ownBytes;
     long learned = clusterBytes == UNKNOWN ? Long.MAX_VALUE : clusterBytes;
     for (BootstrapState other : replies.stream().flatMap(Optional::stream).toList()) {
@@ -165,7 +191,6 @@ public final class DefaultDataLimit implements AutoCloseable {
           bytes > limits.dataBytes() ? "the smallest disk of the members" : "the heap");
     }
     clusterBytes = bytes;
-    listener.accept(Math.max(0, bytes));
     String content = ownBytes + " " + bytes + "\n";
     if (!content.equals(saved)) {
       try {
@@ -180,7 +205,8 @@ public final class DefaultDataLimit implements AutoCloseable {
 
   /** Adds what the other members need to know to this server's bootstrap state. Never blocks. */
   public BootstrapState addTo(BootstrapState state) {
-    BootstrapState.Builder added = state.toBuilder().setOwnDataLimit(ownBytes);
+    BootstrapState.Builder added =
+        state.toBuilder().setOwnDataLimit(ownBytes).setHeapDataLimit(heaps.ownBytes());
     long cluster = clusterBytes;
     return (cluster == UNKNOWN ? added : added.setClusterDataLimit(cluster)).build();
   }

@@ -61,7 +61,8 @@ public final class SpaceWarnings {
               + dataBytes
               + " bytes, and max-data is "
               + limitBytes
-              + ". Writes that would exceed it are rejected. Delete keys or raise max-data");
+              + ". Writes that would exceed it are rejected. Delete keys, or raise max-data"
+              + " and, with the memory engine, the heap of each member");
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.ratiskv.service.admin;
 
-import io.ratiskv.statemachine.snapshot.SnapshotSpace;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.BootstrapState;
@@ -8,6 +7,7 @@ import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.monitor.DiskUsage;
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.snapshot.EngineStatus;
+import io.ratiskv.statemachine.snapshot.SnapshotSpace;
 import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests three servers whose disks allow 10, 20 and 30 GiB of data. */
 class DefaultDataLimitTest {
   private static final long GIB = 1 << 30;
+  private static final long HEAP_DEFAULT = 1_000;
 
   @TempDir Path directory;
   private final Server n1 = new Server("n1", 31 * GIB);
@@ -34,7 +35,7 @@ class DefaultDataLimitTest {
     long capacity;
     long setAside;
     Engine engine = Engine.ROCKSDB;
-    ServiceLimits limits = ServiceLimits.DEFAULT;
+    ServiceLimits limits = ServiceLimits.DEFAULT.withDefaultDataBytes(HEAP_DEFAULT);
     boolean isOldRelease;
     boolean isRestored;
     DefaultDataLimit running;
@@ -69,7 +70,7 @@ class DefaultDataLimitTest {
     }
 
     Optional<BootstrapState> ask() {
-      BootstrapState bare = BootstrapState.getDefaultInstance();
+      BootstrapState bare = BootstrapState.newBuilder().setServer(id).build();
       return Optional.ofNullable(running).map(limit -> isOldRelease ? bare : limit.addTo(bare));
     }
   }
@@ -175,8 +176,50 @@ class DefaultDataLimitTest {
     n3.limits = ServiceLimits.DEFAULT.withDataBytes(5 * GIB);
     n3.start();
 
-    assertThat(n3.derived).isZero();
+    assertThat(n3.derived).isEqualTo(5 * GIB);
     assertThat(update(n1, n2)).containsOnly(5L);
+  }
+
+  private static void startInMemory(Server server, long defaultBytes) {
+    server.engine = Engine.MEMORY;
+    server.limits = ServiceLimits.DEFAULT.withDefaultDataBytes(defaultBytes);
+    server.start();
+  }
+
+  @Test
+  void theSmallestHeapDecidesEvenWhileItsMemberIsDownAndUntilItGrows() {
+    startInMemory(n1, 9 * GIB);
+    startInMemory(n2, 2 * GIB);
+    startInMemory(n3, 5 * GIB);
+    assertThat(update(n1, n2, n3)).containsOnly(2L);
+
+    n2.stop();
+    assertThat(update(n1, n3)).containsOnly(2L);
+
+    n3.stop();
+    startInMemory(n2, 7 * GIB);
+    assertThat(update(n1)).containsOnly(5L);
+  }
+
+  @Test
+  void aMemberOfAnOlderReleaseOrWithItsDataOnDiskDoesNotLowerTheLimitOfTheHeaps() {
+    startInMemory(n1, 9 * GIB);
+    n2.isOldRelease = true;
+    startInMemory(n2, 2 * GIB);
+
+    assertThat(update(n1)).containsOnly(9L);
+  }
+
+  @Test
+  void aSettingIsLoweredToWhatTheHeapsOfTheMemoryEngineHold() {
+    servers.forEach(server -> server.limits = ServiceLimits.DEFAULT.withDataBytes(1L << 50));
+    n3.engine = Engine.MEMORY;
+    servers.forEach(Server::start);
+    assertThat(n3.derived).isEqualTo(ServiceLimits.DEFAULT.dataBytes());
+
+    update(n1);
+
+    assertThat(n1.derived).isEqualTo(n3.derived);
   }
 
   @Test
@@ -195,6 +238,6 @@ class DefaultDataLimitTest {
     n1.stop();
     n2.start();
 
-    assertThat(n2.derived).as("once it knows of a memory engine").isZero();
+    assertThat(n2.derived).as("once it knows of a memory engine").isEqualTo(HEAP_DEFAULT);
   }
 }

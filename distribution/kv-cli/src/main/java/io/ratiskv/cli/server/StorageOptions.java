@@ -49,7 +49,8 @@ public final class StorageOptions {
       description =
           "Maximum data size, such as 4GiB, counting keys, values and 100 bytes per key. The"
               + " leader rejects writes that would exceed its limit, so use the same value on all"
-              + " servers. Default: derived from the heap size (-Xmx), or from the smallest disk"
+              + " servers. With the memory engine, it is lowered to what the smallest heap holds."
+              + " Default: derived from the smallest heap (-Xmx), or from the smallest disk"
               + " once all servers use rocksdb.")
   @Nullable Long maxData;
 
