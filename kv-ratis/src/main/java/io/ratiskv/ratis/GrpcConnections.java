@@ -1,6 +1,7 @@
 package io.ratiskv.ratis;
 
 import io.ratiskv.statemachine.runtime.FileDescriptors;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.ratis.thirdparty.io.grpc.internal.ObjectPool;
@@ -29,6 +30,22 @@ public final class GrpcConnections {
   /** Makes a port start its TLS handshakes a few at a time. Call it after {@link #limit}. */
   public static void pace(NettyServerBuilder builder) {
     addHandler(builder, AcceptPacing::new);
+  }
+
+  /**
+   * Passes each accepted connection to an action, before it is read. Call it after {@link #limit}.
+   */
+  public static void onAccept(NettyServerBuilder builder, Consumer<Channel> action) {
+    addHandler(
+        builder,
+        () ->
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelRead(ChannelHandlerContext context, Object accepted) {
+                action.accept((Channel) accepted);
+                context.fireChannelRead(accepted);
+              }
+            });
   }
 
   /** Adds a handler of accepted connections, after those that were added before. */

@@ -6,6 +6,7 @@ import io.ratiskv.ratis.GrpcConnections;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Security;
+import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.runtime.FileDescriptors;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -20,6 +21,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerServiceDefinition;
 import org.apache.ratis.thirdparty.io.grpc.ServerTransportFilter;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import org.apache.ratis.thirdparty.io.netty.util.internal.PlatformDependent;
 import org.jspecify.annotations.Nullable;
 
 /** Configures the client port: TLS, authentication and connection limits. */
@@ -40,9 +42,16 @@ public final class ClientPort {
    * {@code security} is null.
    */
   public static NettyServerBuilder open(InetSocketAddress address, @Nullable Security security) {
+    long bytes = MemoryShare.ARRIVING_REQUESTS.of(PlatformDependent.maxDirectMemory());
+    return open(address, security, new RequestMemory(bytes));
+  }
+
+  static NettyServerBuilder open(
+      InetSocketAddress address, @Nullable Security security, RequestMemory requests) {
     ClientLimits limits = security == null ? ClientLimits.DEFAULT : security.config().limits();
     CancelledStreams.silence();
-    UploadProgress uploads = new UploadProgress();
+    UploadGate.Port gates = new UploadGate.Port(requests);
+    UploadProgress uploads = new UploadProgress(gates);
     Connections connections = new Connections(limits.connections());
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address)
@@ -65,6 +74,7 @@ public final class ClientPort {
             .intercept(connections)
             .intercept(new Authentication(security));
     GrpcConnections.limit(builder, FileDescriptors.PROCESS.quota("the client port"));
+    GrpcConnections.onAccept(builder, gates::add);
     Credentials credentials = security == null ? null : security.clients();
     if (credentials == null) {
       return builder;

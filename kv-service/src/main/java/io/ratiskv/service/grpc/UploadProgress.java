@@ -5,6 +5,7 @@ import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.KvGrpc;
 import io.ratiskv.protocol.v1.Progress;
 import io.ratiskv.protocol.v1.ServerMessage;
+import java.util.function.Consumer;
 import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -17,31 +18,36 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notifies a client that its request is still being received. The client cannot see this itself,
- * because its bytes wait in socket buffers; it would mistake a slow link for a dead server and
- * retry forever.
+ * Reports the progress of arriving requests: to the {@link UploadGate} of their connection, and on
+ * a Connect stream to the client. The client cannot see that its request is still being received or
+ * waits its turn, because its bytes wait in socket buffers; it would mistake that for a dead server
+ * and retry forever.
  */
 final class UploadProgress extends ServerStreamTracer.Factory implements ServerInterceptor {
   private static final Context.Key<Tracer> TRACER = Context.key("kv-upload");
   private static final ServerMessage RECEIVING =
       ServerMessage.newBuilder().setProgress(Progress.newBuilder().setReceiving(true)).build();
 
-  @Override
-  public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-    return method.equals(KvGrpc.getConnectMethod().getFullMethodName())
-        ? new Tracer()
-        : new ServerStreamTracer() {};
+  private final UploadGate.Port gates;
+
+  UploadProgress(UploadGate.Port gates) {
+    this.gates = gates;
   }
 
   @Override
-  @SuppressWarnings("unchecked") // Only calls of the Connect method have a tracer.
+  public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+    return new Tracer(method.equals(KvGrpc.getConnectMethod().getFullMethodName()));
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // Only calls of the Connect method have a tracer in their context.
   public <Q, A> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     Tracer tracer = TRACER.get();
     if (tracer == null) {
       return next.startCall(call, headers);
     }
-    SharedCall shared = new SharedCall((ServerCall<ClientMessage, ServerMessage>) call);
+    SharedCall shared = new SharedCall((ServerCall<ClientMessage, ServerMessage>) call, tracer);
     return new SimpleForwardingServerCallListener<>(
         next.startCall((ServerCall<Q, A>) shared, headers)) {
       @Override
@@ -54,26 +60,68 @@ final class UploadProgress extends ServerStreamTracer.Factory implements ServerI
     };
   }
 
-  private static final class Tracer extends ServerStreamTracer {
+  private final class Tracer extends ServerStreamTracer {
     private final SlowMessage message = new SlowMessage();
+    private final boolean isConnect;
 
     /** Null unless the client has asked for progress reports. */
     private volatile @Nullable SharedCall call;
 
+    /** Null until the call starts, before which gRPC reads no request. */
+    private volatile UploadGate.@Nullable Stream stream;
+
+    Tracer(boolean isConnect) {
+      this.isConnect = isConnect;
+    }
+
     @Override
     public Context filterContext(Context context) {
-      return context.withValue(TRACER, this);
+      return isConnect ? context.withValue(TRACER, this) : context;
+    }
+
+    @Override
+    public void serverCallStarted(ServerCallInfo<?, ?> started) {
+      UploadGate gate = gates.of(started.getAttributes());
+      stream = gate == null ? null : gate.new Stream(this::report);
     }
 
     @Override
     public void inboundMessage(int number) {
       message.started();
+      tell(UploadGate.Stream::passedOn);
     }
 
     @Override
     public void inboundWireSize(long bytes) {
+      UploadGate.Stream counted = stream;
+      if (counted != null) {
+        counted.arrived(bytes);
+      }
+      if (call != null && message.continued()) {
+        report();
+      }
+    }
+
+    @Override
+    public void inboundMessageRead(int number, long wireBytes, long uncompressedBytes) {
+      tell(UploadGate.Stream::completed);
+    }
+
+    @Override
+    public void streamClosed(Status status) {
+      tell(UploadGate.Stream::closed);
+    }
+
+    private void tell(Consumer<UploadGate.Stream> event) {
+      UploadGate.Stream counted = stream;
+      if (counted != null) {
+        event.accept(counted);
+      }
+    }
+
+    private void report() {
       SharedCall to = call;
-      if (to != null && message.continued()) {
+      if (to != null) {
         to.report();
       }
     }
@@ -85,8 +133,18 @@ final class UploadProgress extends ServerStreamTracer.Factory implements ServerI
     /** True from the first response until the call closes. Guarded by this. */
     private boolean isOpen;
 
-    SharedCall(ServerCall<ClientMessage, ServerMessage> call) {
+    private final Tracer tracer;
+
+    SharedCall(ServerCall<ClientMessage, ServerMessage> call, Tracer tracer) {
       super(call);
+      this.tracer = tracer;
+    }
+
+    /** A relay asks for the next request only once it has sent the last one to the leader. */
+    @Override
+    public void request(int count) {
+      tracer.tell(UploadGate.Stream::passedOn);
+      super.request(count);
     }
 
     synchronized void report() {

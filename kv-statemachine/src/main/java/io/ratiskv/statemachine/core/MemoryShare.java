@@ -36,6 +36,10 @@ public enum MemoryShare {
   HTTP_LISTINGS(heap -> heap / 8),
   /** Of the direct memory: large HTTP responses that are unsent. Beyond it, requests get 503. */
   HTTP_UNSENT(direct -> direct / 4),
+  /**
+   * Of the direct memory: the client port's large requests that arrive without waiting their turn.
+   */
+  ARRIVING_REQUESTS(direct -> direct / 16),
   /** Of the direct memory: the client port's unsent replies. Near it, scans and watches wait. */
   UNSENT_REPLIES(direct -> direct / 2);
 
