@@ -94,6 +94,15 @@ final class FreeJobs implements BackgroundWatchListener, MustStartInTime {
     return free.values().stream().mapToLong(Long::longValue).max().orElse(0);
   }
 
+  /** Returns the last of the free jobs in key order; empty if there is none. */
+  synchronized String last() {
+    return free.keySet().stream().reduce("", JobKeys::later);
+  }
+
+  synchronized boolean hasEnded() {
+    return end != null;
+  }
+
   /** Returns whether it is certain that no other job is free. */
   synchronized boolean hasOnly(String job) {
     return isComplete && !isUncertain && free.keySet().stream().allMatch(job::equals);

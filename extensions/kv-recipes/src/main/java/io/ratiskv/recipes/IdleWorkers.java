@@ -1,7 +1,10 @@
 package io.ratiskv.recipes;
 
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvException;
+import io.ratiskv.client.KvInterruptedException;
 import io.ratiskv.client.Watch;
+import io.ratiskv.internal.ClientLog;
 import io.ratiskv.recipes.JobClaims.Attempt;
 import io.ratiskv.recipes.JobClaims.Claim;
 import java.util.concurrent.ThreadLocalRandom;
@@ -16,11 +19,13 @@ import org.jspecify.annotations.Nullable;
  * a race backs off the next time, and so usually sees the winner's claim first. Thread-safe.
  */
 final class IdleWorkers {
+  private static final ClientLog LOG = ClientLog.of(IdleWorkers.class);
   private static final long MIN_HOLD_BACK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long MAX_HOLD_BACK_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
   private final KvClient kv;
   private final JobKeys keys;
+  private final CrowdedQueue crowd;
   private final Supplier<Attempt> claims;
 
   /** Held by the worker that watches the queue; the other idle workers wait for it. */
@@ -38,9 +43,10 @@ final class IdleWorkers {
   /** A watch position at which the last watcher left no job free; empty if there is none. */
   private String emptyAt = "";
 
-  IdleWorkers(KvClient kv, JobKeys keys, Supplier<Attempt> claims) {
+  IdleWorkers(KvClient kv, JobKeys keys, CrowdedQueue crowd, Supplier<Attempt> claims) {
     this.kv = kv;
     this.keys = keys;
+    this.crowd = crowd;
     this.claims = claims;
   }
 
@@ -86,8 +92,9 @@ final class IdleWorkers {
     String claimed = "";
     isWatching = true;
     try {
-      while (free.await(deadline, randomHoldBack())) {
+      while (awaitJob(free, deadline)) {
         long seen = free.version();
+        crowd.mayBeFree(free.last());
         Attempt attempt = claims.get();
         Claim claim = attempt.claim();
         if (claim != null) {
@@ -105,11 +112,32 @@ final class IdleWorkers {
       return null;
     } finally {
       isWatching = false;
+      crowd.mayBeFree(free.last());
       // Read the position first, so that the next watch sees any job that becomes free after it.
       String reached = watch.position().isEmpty() ? position : watch.position();
       emptyAt = free.hasOnly(claimed) ? reached : "";
       watch.close();
     }
+  }
+
+  /** Waits until a job may be free; returns false at the deadline, or if the watch ends. */
+  private boolean awaitJob(FreeJobs free, Deadline deadline) throws InterruptedException {
+    while (!free.await(crowd.untilSweep(deadline), randomHoldBack())) {
+      if (deadline.isOver() || free.hasEnded()) {
+        return false;
+      }
+      try {
+        if (!crowd.isCrowded() || crowd.sweep()) {
+          return true;
+        }
+      } catch (KvInterruptedException e) {
+        throw e;
+      } catch (KvException e) {
+        // A waiting worker outlasts an outage, as its watch does.
+        LOG.debug("Could not sweep a crowded queue; trying again later", e);
+      }
+    }
+    return true;
   }
 
   private long randomHoldBack() {

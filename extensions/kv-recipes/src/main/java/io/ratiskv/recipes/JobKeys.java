@@ -32,7 +32,6 @@ final class JobKeys {
   private static final String ZEROS = "000000";
 
   private static final String PATTERN = "?????????????-" + Recipes.UUID_PATTERN;
-  private static final int TIME_DIGITS = 13;
   private static final int ATTEMPTS_OFFSET = 23;
   private static final int MAX_ATTEMPTS = 0xffff;
   private static final SecureRandom RANDOM = new SecureRandom();
@@ -52,9 +51,23 @@ final class JobKeys {
     return KeyRange.prefix(prefix);
   }
 
-  /** Selects the first job that is neither claimed nor delayed. */
-  KeySelector firstFree() {
-    return KeySelector.prefix(prefix).matching(PATTERN).unlessMarked(CLAIM);
+  String prefix() {
+    return prefix;
+  }
+
+  /**
+   * Selects the first job that is neither claimed nor delayed.
+   *
+   * @param area {@link #prefix}, or a longer proper prefix of a job's key
+   */
+  KeySelector firstFree(String area) {
+    String rest = PATTERN.substring(area.length() - prefix.length());
+    return KeySelector.prefix(area).matching(rest).unlessMarked(CLAIM);
+  }
+
+  /** Returns the later of two keys. */
+  static String later(String one, String other) {
+    return one.compareTo(other) > 0 ? one : other;
   }
 
   boolean isJob(String key) {
@@ -109,9 +122,12 @@ final class JobKeys {
     return rest.matches("[0-9a-f]{4}-8.*") ? Integer.parseInt(rest.substring(0, 4), 16) : 0;
   }
 
-  /** Returns whether the due time in a job's key is in the future, by the local clock. */
-  boolean isInFuture(String job) {
-    String now = String.format(Locale.ROOT, "%013d", System.currentTimeMillis());
-    return job.substring(prefix.length(), prefix.length() + TIME_DIGITS).compareTo(now) > 0;
+  /** Returns a key that follows the jobs that are due by the local clock, and precedes the rest. */
+  String endOfPresent() {
+    return prefix + String.format(Locale.ROOT, "%013d~", now());
+  }
+
+  private static synchronized long now() {
+    return Math.max(lastMillis, System.currentTimeMillis());
   }
 }

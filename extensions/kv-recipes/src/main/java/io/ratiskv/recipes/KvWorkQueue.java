@@ -63,7 +63,7 @@ public final class KvWorkQueue {
     this.keys = new JobKeys(name);
     this.claims = new JobClaims(kv, keys, Recipes.ttl(ttl));
     this.retries = RetryPolicy.DEFAULT;
-    this.idle = new IdleWorkers(kv, keys, this::claim);
+    this.idle = new IdleWorkers(kv, keys, claims.crowd(), this::claim);
   }
 
   private KvWorkQueue(KvWorkQueue queue, RetryPolicy retries) {
@@ -72,7 +72,7 @@ public final class KvWorkQueue {
     this.keys = queue.keys;
     this.claims = queue.claims;
     this.retries = retries;
-    this.idle = new IdleWorkers(kv, keys, this::claim);
+    this.idle = new IdleWorkers(kv, keys, claims.crowd(), this::claim);
   }
 
   /**

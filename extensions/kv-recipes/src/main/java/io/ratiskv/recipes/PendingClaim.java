@@ -3,6 +3,7 @@ package io.ratiskv.recipes;
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.GetResult;
 import io.ratiskv.client.If;
+import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Lease;
@@ -31,12 +32,15 @@ final class PendingClaim implements AutoCloseable {
 
   /**
    * Bounds the search for a claimed job. A selector examines at most 10,000 keys, so the job is
-   * near the start of the queue.
+   * near the start of the range.
    */
   private static final int MAX_SEARCHED_KEYS = 50_000;
 
   private final KvClient kv;
-  private final JobKeys keys;
+  
+  /** The keys among which the job is selected. */
+  private final KeyRange range;
+
   private final Lease lease;
 
   /** The key of the claimed job; null while it is unknown. */
@@ -50,9 +54,9 @@ final class PendingClaim implements AutoCloseable {
 
   private boolean isKept;
 
-  PendingClaim(KvClient kv, JobKeys keys, Lease lease) {
+  PendingClaim(KvClient kv, KeyRange range, Lease lease) {
     this.kv = kv;
-    this.keys = keys;
+    this.range = range;
     this.lease = lease;
   }
 
@@ -135,7 +139,7 @@ final class PendingClaim implements AutoCloseable {
       return job + JobKeys.TRIES;
     }
     try (Stream<Entry> first =
-        client.scan(Scan.of(keys.range()).keysOnly().limit(MAX_SEARCHED_KEYS))) {
+        client.scan(Scan.of(range).keysOnly().limit(MAX_SEARCHED_KEYS))) {
       return first
           .filter(entry -> entry.version() == version)
           .map(Entry::keyAsString)

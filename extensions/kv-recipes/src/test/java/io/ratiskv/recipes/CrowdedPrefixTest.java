@@ -14,14 +14,14 @@ class CrowdedPrefixTest extends RecipeContract {
 
   private final Set<String> crowded = new HashSet<>();
 
-  /** Adds keys that sort before the recipe's own, and that are neither places nor jobs. */
+  /** Adds keys that are neither places nor jobs, where a queue's selector has to pass them. */
   @Override
   synchronized String named(String name) {
     if (crowded.add(name)) {
       for (int from = 0; from < CROWD; from += STEP) {
         Transaction crowd = new Transaction();
         for (int i = from; i < from + STEP; i++) {
-          crowd.put(name + "#!" + i, "");
+          crowd.put(name + "#000000!" + i, "");
         }
         kv.commit(crowd);
       }
