@@ -37,7 +37,7 @@ final class PendingClaim implements AutoCloseable {
   private static final int MAX_SEARCHED_KEYS = 50_000;
 
   private final KvClient kv;
-  
+
   /** The keys among which the job is selected. */
   private final KeyRange range;
 
@@ -138,8 +138,7 @@ final class PendingClaim implements AutoCloseable {
     if (job != null) {
       return job + JobKeys.TRIES;
     }
-    try (Stream<Entry> first =
-        client.scan(Scan.of(range).keysOnly().limit(MAX_SEARCHED_KEYS))) {
+    try (Stream<Entry> first = client.scan(Scan.of(range).keysOnly().limit(MAX_SEARCHED_KEYS))) {
       return first
           .filter(entry -> entry.version() == version)
           .map(Entry::keyAsString)
