@@ -170,6 +170,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}: {{ $value }} leases; over 80 % of the limit"
           description: "Run kv clients and kv leases to find the holders; see docs/troubleshooting.md#the-lock-is-stuck"
+      - alert: RatisKvAccessRulesDiffer
+        expr: max by (job) (ratiskv_access_rules_digest) != min by (job) (ratiskv_access_rules_digest)
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.job }}: the servers have different access rules"
+          description: "Run kv status to find the outdated server; see docs/security.md#the-same-rules-on-all-servers"
+      - alert: RatisKvAccessRulesReload
+        expr: ratiskv_access_rules_reload_failed == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }}: the new access rules are invalid, and the previous ones still apply"
       - alert: RatisKvCertificateReload
         expr: ratiskv_certificate_reload_failed == 1
         for: 5m

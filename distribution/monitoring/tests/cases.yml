@@ -665,6 +665,45 @@ tests:
         eval_time: 20m
         exp_samples: []
 
+  - name: RatisKvAccessRulesDiffer fires when one server misses changes
+    interval: 1m
+    input_series:
+      - {series: 'ratiskv_access_rules_digest{job="ratis-kv", instance="a"}', values: 281474976710650+1x5}
+      - {series: 'ratiskv_access_rules_digest{job="ratis-kv", instance="b"}', values: 281474976710650+0x5}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="RatisKvAccessRulesDiffer", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{}', value: 1}]
+
+  - name: RatisKvAccessRulesDiffer stays quiet while a change spreads, and beside another cluster
+    interval: 1m
+    input_series:
+      - {series: 'ratiskv_access_rules_digest{job="ratis-kv", instance="a"}', values: 1 2+0x30}
+      - {series: 'ratiskv_access_rules_digest{job="ratis-kv", instance="b"}', values: 1 1 2+0x30}
+      - {series: 'ratiskv_access_rules_digest{job="ratis-kv-other", instance="c"}', values: 3+0x30}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="RatisKvAccessRulesDiffer", alertstate="firing"}[20m])
+        eval_time: 20m
+        exp_samples: []
+
+  - name: RatisKvAccessRulesReload fires when the file stays invalid
+    interval: 1m
+    input_series:
+      - {series: 'ratiskv_access_rules_reload_failed{job="ratis-kv", instance="a"}', values: 1+0x30}
+    promql_expr_test:
+      - expr: count(ALERTS{alertname="RatisKvAccessRulesReload", alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{labels: '{}', value: 1}]
+
+  - name: RatisKvAccessRulesReload stays quiet while the file is being written
+    interval: 1m
+    input_series:
+      - {series: 'ratiskv_access_rules_reload_failed{job="ratis-kv", instance="a"}', values: 0 1 0+0x30}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="RatisKvAccessRulesReload", alertstate="firing"}[20m])
+        eval_time: 20m
+        exp_samples: []
+
   - name: RatisKvCertificateReload fires when the files stay unusable
     interval: 1m
     input_series:

@@ -3,6 +3,7 @@ package io.ratiskv.ratis;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,12 @@ public interface PortTls {
 
   /** Returns the context for accepting gRPC connections. */
   SslContext serverContext();
+
+  /**
+   * Closes an accepted connection once the other side's certificate has expired or lost its CA.
+   * Call it before the handshake.
+   */
+  void closeWhenInvalid(Channel connection);
 
   /** Returns whether the other side of a connection has a certificate with the admin role. */
   boolean isAdmin(@Nullable SSLSession session);

@@ -1,6 +1,7 @@
 package io.ratiskv.it.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.cli.x509.Authority;
 import io.ratiskv.client.KvClient;
@@ -13,6 +14,8 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Map;
+import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -67,6 +70,19 @@ class JdkTlsIT {
       for (String protocol : List.of("TLSv1.2", "TLSv1.3")) {
         Wire wire = new Wire(files.path("known.crt"), files.path("known.key"), protocol);
         assertThat(wire.resumes(port)).as("%s on port %d", protocol, port).isFalse();
+      }
+    }
+  }
+
+  @Test
+  void renegotiationIsRefused() throws IOException {
+    files.certify(files.peers, "peer", "known");
+    for (int port : List.of(n1.clientPort(), n1.raftPort())) {
+      Wire wire = new Wire(files.path("known.crt"), files.path("known.key"), "TLSv1.2");
+      try (SSLSocket socket = wire.connect(port)) {
+        socket.startHandshake();
+        assertThatThrownBy(() -> socket.getInputStream().readAllBytes())
+            .isInstanceOf(SSLHandshakeException.class);
       }
     }
   }

@@ -11,6 +11,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.LabNetwork;
 import io.ratiskv.client.Lease;
 import io.ratiskv.client.Mirror;
+import io.ratiskv.client.Tls;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.process.ServerProcess;
 import io.ratiskv.testing.Slow;
@@ -35,10 +36,14 @@ class TlsFailoverIT {
   void connect(@TempDir Path folder) throws IOException {
     servers = new TlsServers(folder);
     files = servers.files;
+    files.trust("own-ca", files.peers);
+    files.certify(files.clients, "client", "writer");
     kv =
         LabNetwork.toleratingPauses(KvClient.builder())
             .endpoints(servers.all().stream().map(ServerProcess::endpoint).toList())
-            .tls(files.client(files.clients, "client", "writer"))
+            .tls(
+                Tls.trusting(files.path("own-ca.crt"))
+                    .with(files.path("writer.crt"), files.path("writer.key")))
             .timeout(Eventually.TIMEOUT)
             .callListener(
                 (kind, end, nanos) -> {
@@ -88,11 +93,18 @@ class TlsFailoverIT {
     Mirror mirror = kv.mirror(KeyRange.prefix("key"));
     Lease lease = holdALease();
     ServerProcess leader = servers.leader();
-    files.trust("clients-ca", Authority.create("others"));
+    Authority unknown = Authority.create("unknown to the client");
+    files.trust("peers-ca", files.peers, unknown);
+    for (ServerProcess server : servers.all()) {
+      files.certify(unknown, "peer", server.id());
+    }
     for (ServerProcess server : servers.all()) {
       Eventually.until(
-          "every new handshake fails",
-          () -> !Wire.letsIn(server.clientPort(), files.path("ops.crt"), files.path("ops.key")));
+          "every new handshake of the client fails",
+          () ->
+              Wire.shownTo(server.clientPort(), files.path("ops.crt"), files.path("ops.key"))
+                  .getIssuerX500Principal()
+                  .equals(unknown.own().certificate().getSubjectX500Principal()));
     }
 
     if (hangs) {

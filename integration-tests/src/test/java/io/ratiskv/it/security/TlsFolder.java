@@ -80,8 +80,13 @@ final class TlsFolder {
 
   /** Issues or replaces a certificate. */
   void certify(Authority authority, String role, String name) throws IOException {
+    certify(authority, role, name, Duration.ofHours(1));
+  }
+
+  void certify(Authority authority, String role, String name, Duration validity)
+      throws IOException {
     authority
-        .certify(name, "ratiskv://" + role + "/" + name, HOSTS, Duration.ofHours(1))
+        .certify(name, "ratiskv://" + role + "/" + name, HOSTS, validity)
         .write(path(name + ".crt"), path(name + ".key"));
   }
 

@@ -217,8 +217,12 @@ class TlsIT {
         assertThat(wire.letsIn(port)).as("%s", wire).isFalse();
       }
 
-      // Open connections survive, and the server presents its new certificate on all ports.
+      // Open connections end, and the client continues once it has a new certificate.
+      Eventually.until("the open connection has ended", () -> !canRead(before));
+      files.certify(next, "client", "writer");
       before.append("shared/swap", "2");
+
+      // The server presents its new certificate on all ports.
       files.certify(files.peers, "peer", leader.id());
       byte[] shown = Files.readAllBytes(files.path(leader.id() + ".crt"));
       for (int each : new int[] {port, leader.raftPort(), http}) {
@@ -231,6 +235,14 @@ class TlsIT {
     assertThat(servers.leadership()).isEqualTo(leadership);
   }
 
+  private static boolean canRead(KvClient kv) {
+    try {
+      return kv.withTimeout(SHORT).get("shared/swap").valueAsString() != null;
+    } catch (KvException e) {
+      return false;
+    }
+  }
+
   /** Returns a client that resumes its TLS sessions. */
   private static Wire known(Authority authority, String protocol) throws IOException {
     String role = authority.equals(files.clients) ? "client" : "peer";
@@ -241,20 +253,22 @@ class TlsIT {
   @Test
   void theRaftPortDoesNotResumeTlsSessionsOfACaThatIsNoLongerTrusted() throws IOException {
     int port = servers.leader().raftPort();
-    List<Wire> known = List.of(known(files.peers, "TLSv1.2"), known(files.peers, "TLSv1.3"));
+    Authority former = Authority.create("former servers");
+    List<Wire> known = List.of(known(former, "TLSv1.2"), known(former, "TLSv1.3"));
+    files.trust("peers-ca", files.peers, former);
     try {
+      Eventually.until("the second authority is trusted", () -> letsIn(port, "known"));
       for (Wire wire : known) {
         assertThat(wire.letsIn(port)).isTrue();
       }
-      files.trust("peers-ca", Authority.create("other servers"));
-      Eventually.until("the old authority is not trusted", () -> !letsIn(port, "n1"));
+      files.trust("peers-ca", files.peers);
+      Eventually.until("the second authority is not trusted", () -> !letsIn(port, "known"));
       for (Wire wire : known) {
         assertThat(wire.letsIn(port)).as("%s", wire).isFalse();
       }
     } finally {
       files.trust("peers-ca", files.peers);
     }
-    Eventually.until("the old authority is trusted again", () -> letsIn(port, "n1"));
   }
 
   private static boolean answers(KvAdmin ops, ServerProcess server) {

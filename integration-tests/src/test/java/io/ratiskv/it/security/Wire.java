@@ -93,6 +93,14 @@ final class Wire {
     return socket.getInputStream().read() >= 0;
   }
 
+  /** Opens a connection and completes its handshake. */
+  SSLSocket connect(int port) throws IOException {
+    SSLSocket socket = open(port, context);
+    socket.setEnabledProtocols(new String[] {protocol});
+    socket.startHandshake();
+    return socket;
+  }
+
   /** Returns the certificate that a port presents to a client with this certificate. */
   static X509Certificate shownTo(int port, Path certificate, Path key) throws IOException {
     try (SSLSocket socket = open(port, certificate, key)) {

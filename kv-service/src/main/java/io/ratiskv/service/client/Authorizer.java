@@ -92,14 +92,39 @@ final class Authorizer {
             .setLimit(quotas.limit());
   }
 
+  /** Returns the principal's rate limit in operations per second; 0 if it has none. */
+  int rateLimit() {
+    return use == null ? 0 : use.perSecond;
+  }
+
   /** Counts a request, and returns a refusal if it exceeds the rate limit or the stream limit. */
   Refusal.@Nullable Builder checkRateLimit() {
-    return use == null || use.tryAcquireRequest()
+    return checkRateLimit(1, false);
+  }
+
+  /**
+   * Like {@link #checkRateLimit()}, for a request of several operations; see {@link
+   * Quotas.Use#tryAcquire}.
+   */
+  Refusal.@Nullable Builder checkRateLimit(int operations, boolean precedesRenewal) {
+    return use == null || use.tryAcquire(operations, precedesRenewal)
         ? checkStreamLimit()
-        : Refusals.of(
-                Code.OVERLOADED,
-                principal + " exceeded the rate limit of " + use.perSecond + " requests per second")
-            .setLimit(use.perSecond);
+        : rateExceeded();
+  }
+
+  /** Like {@link #checkRateLimit()}, for a request that only keeps a session or leases. */
+  Refusal.@Nullable Builder checkUpkeepRate() {
+    return use == null || use.tryAcquireUpkeep() ? checkStreamLimit() : rateExceeded();
+  }
+
+  Refusal.Builder rateExceeded() {
+    return Refusals.of(
+            Code.OVERLOADED,
+            principal
+                + " exceeded the rate limit of "
+                + rateLimit()
+                + " requests per second; send fewer operations or raise max-requests-per-second")
+        .setLimit(rateLimit());
   }
 
   /** Returns the current access rules. A reload replaces the object, so identity shows a change. */

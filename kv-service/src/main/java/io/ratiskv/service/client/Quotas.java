@@ -1,5 +1,7 @@
 package io.ratiskv.service.client;
 
+import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.RateLimit;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Principal;
 import io.ratiskv.service.security.Role;
@@ -24,7 +26,8 @@ public final class Quotas {
   /** Above this many principals, those without open streams are evicted, resetting their burst. */
   private static final int MAX_TRACKED = 10_000;
 
-  private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
+  /** How far the batches ahead of a renewal may overdraw the quota, beyond two full batches. */
+  private static final long OVERDRAFT_SECONDS = 10;
 
   /**
    * What a stream is for. The limit applies to each kind separately, so that open views displace
@@ -119,30 +122,44 @@ public final class Quotas {
     /** The number of open streams of each kind. Guarded by the enclosing {@link Quotas}. */
     private final Multiset<Kind> streams = EnumMultiset.create(Kind.class);
 
-    /**
-     * A token bucket: the time since this instant, capped at one second, is the unused quota.
-     * Guarded by this.
-     */
-    private long usedNanos = nanoClock.getAsLong() - SECOND;
+    /** Null if there is no limit. Guarded by this, as is the next field. */
+    private final @Nullable RateLimit operations;
+
+    /** The requests that keep sessions and leases alive, which other calls must not displace. */
+    private final @Nullable RateLimit upkeep;
 
     private Use(int perSecond) {
       this.perSecond = perSecond;
+      operations = perSecond == 0 ? null : new RateLimit(perSecond, nanoClock.getAsLong());
+      upkeep = perSecond == 0 ? null : new RateLimit(perSecond, nanoClock.getAsLong());
+    }
+
+    /** Counts a request of one operation, or returns false if it exceeds the rate limit. */
+    boolean tryAcquireRequest() {
+      return tryAcquire(1, false);
     }
 
     /**
-     * Counts a request, or returns false if it exceeds the rate limit. A burst may use one second's
-     * quota.
+     * Counts the operations of a request, or returns false if no quota is left. A request may take
+     * more than is left, and later ones then wait longer. A burst may use one second's quota.
+     *
+     * @param precedesRenewal whether a lease's renewal waits for this request
      */
-    boolean tryAcquireRequest() {
-      return perSecond == 0 || spend(SECOND / perSecond);
+    boolean tryAcquire(int count, boolean precedesRenewal) {
+      long overdraft = OVERDRAFT_SECONDS * perSecond + 2L * Limits.MAX_BATCH_OPERATIONS;
+      return operations == null || spend(operations, count, precedesRenewal ? overdraft : 0);
     }
 
-    private synchronized boolean spend(long nanos) {
+    /** Counts a request of a session or a batch of renewals, or returns false if it is too many. */
+    boolean tryAcquireUpkeep() {
+      return upkeep == null || spend(upkeep, 1, 0);
+    }
+
+    private synchronized boolean spend(RateLimit quota, int count, long overdraft) {
       long now = nanoClock.getAsLong();
-      usedNanos += Math.max(0, now - usedNanos - SECOND);
-      boolean isAvailable = now - usedNanos >= nanos;
+      boolean isAvailable = quota.available(now) + overdraft > 0;
       if (isAvailable) {
-        usedNanos += nanos;
+        quota.take(count, now);
       }
       return isAvailable;
     }

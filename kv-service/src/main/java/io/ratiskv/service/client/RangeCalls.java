@@ -23,6 +23,8 @@ import io.ratiskv.statemachine.runtime.TaskThread;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.ratis.thirdparty.com.google.common.collect.HashMultiset;
+import org.apache.ratis.thirdparty.com.google.common.collect.Multiset;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
@@ -40,14 +42,23 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
 
   private static final String INTERNAL_ERROR = "internal server error; see the server's log";
 
+  /** The calls that a principal may have open even if others have used up the limit. */
+  private static final int OWN_PLACES = 4;
+
   final Committer committer;
   final RequestMetrics requests;
 
   /** Runs all calls. After {@link #close} it discards tasks: all calls are cancelled by then. */
   final TaskThread thread;
 
-  /** The calls that count against the limit. Modified only by {@link #thread}. */
+  /**
+   * The calls that count against the limit. Only {@link #addOpen} and {@link #removeOpen} modify
+   * it.
+   */
   final Set<C> open = ConcurrentHashMap.newKeySet();
+
+  /** The principal of each open call. Used only by {@link #thread}. */
+  private final Multiset<String> principals = HashMultiset.create();
 
   /**
    * The heap that the data and the old values retained by open calls may use together, in bytes.
@@ -100,7 +111,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
    * Validates, authorizes and starts a call, or rejects it. Called from the gRPC method handler.
    */
   final void begin(C call, Authorizer access) {
-    call.sender = access.client();
+    call.attribute(access);
     Refusal.Builder refusal = refusal(call.range, access);
     if (refusal == null) {
       boolean isLocal =
@@ -137,6 +148,25 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
             .setLimit(limit);
   }
 
+  /** Returns whether a principal has so few open calls that it may exceed the limit. */
+  boolean hasOwnPlace(String principal) {
+    return principals.count(principal) < Math.min(OWN_PLACES, limit);
+  }
+
+  /** Counts a call as open, regardless of the limit. */
+  final void addOpen(C call) {
+    if (open.add(call)) {
+      principals.add(call.principal);
+    }
+  }
+
+  /** Frees a call's place, if it has one. */
+  final void removeOpen(Call<?> call) {
+    if (open.remove(call)) {
+      principals.remove(call.principal);
+    }
+  }
+
   /** Returns whether a call must fail so that the old values of its view can be freed. */
   final boolean retainsTooMuch(ScanPages view) {
     return view.retainedBytes(committer.raft().state(), views) > maxRetainedBytes();
@@ -150,12 +180,13 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
 
   /** Registers a call as open. If the limit is reached, rejects the call and returns false. */
   final boolean register(C call) {
-    Refusal.Builder full = open.contains(call) ? null : checkCapacity();
+    Refusal.Builder full =
+        open.contains(call) || hasOwnPlace(call.principal) ? null : checkCapacity();
     if (full != null) {
       call.end(full);
       return false;
     }
-    open.add(call);
+    addOpen(call);
     return true;
   }
 
@@ -190,6 +221,9 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     /** The client that the replies are attributed to. Set before the call starts. */
     volatile Client sender = Client.UNLISTED;
 
+    /** The id of the caller's principal. Set before the call starts. */
+    volatile String principal = "";
+
     /** When the last reply was sent to the client. */
     long sentNanos = arrivedNanos;
 
@@ -205,6 +239,12 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
       this.range = range;
       this.order = ScanOrder.of(range, CallOrigin.current().header());
       this.out = out;
+    }
+
+    /** Records who makes this call. */
+    final void attribute(Authorizer access) {
+      sender = access.client();
+      principal = access.id();
     }
 
     /** Must run inside the gRPC method handler, because gRPC accepts callbacks only there. */
@@ -349,7 +389,7 @@ abstract class RangeCalls<C extends RangeCalls.Call<?>> implements AutoCloseable
     void end() {
       ended = true;
       closeView();
-      calls.open.remove(this);
+      calls.removeOpen(this);
     }
   }
 }

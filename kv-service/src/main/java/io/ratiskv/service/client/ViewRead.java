@@ -23,7 +23,6 @@ final class ViewRead extends RangeCalls.Call<ScanReply> {
   private static final int GETS_PER_TURN = 64;
 
   private final Views views;
-  private final String principal;
   private final long id;
   private final ScanReply.Builder results = ScanReply.newBuilder();
   private int resultBytes;
@@ -34,8 +33,7 @@ final class ViewRead extends RangeCalls.Call<ScanReply> {
   /** Whether the read waits for memory for its reply. */
   private boolean isWaiting;
 
-  ViewRead(
-      Views views, ScanRequest request, String principal, ServerCallStreamObserver<ScanReply> out) {
+  ViewRead(Views views, ScanRequest request, ServerCallStreamObserver<ScanReply> out) {
     super(
         views,
         request.getInView().getKeysCount() > 0
@@ -44,7 +42,6 @@ final class ViewRead extends RangeCalls.Call<ScanReply> {
         request,
         out);
     this.views = views;
-    this.principal = principal;
     this.id = request.getInView().getId();
   }
 

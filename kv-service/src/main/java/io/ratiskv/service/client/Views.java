@@ -13,12 +13,12 @@ import io.ratiskv.statemachine.core.decode.MalformedException;
 import io.ratiskv.statemachine.core.decode.OperationDecoder;
 import java.security.SecureRandom;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
+import org.apache.ratis.thirdparty.com.google.common.collect.LinkedHashMultimap;
+import org.apache.ratis.thirdparty.com.google.common.collect.Multimap;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The views that clients keep open for several reads. One call holds a view, and each {@link
  * ViewRead} names it. Views are counted separately from scans, and those beyond the limit wait in
- * arrival order. The mutable fields are confined to the registry's thread.
+ * arrival order, unless their principal has only a few. The mutable fields are confined to the
+ * registry's thread.
  */
 final class Views extends RangeCalls<Views.View> {
   /** The limit on open, waiting and revoked views together. Clients retry beyond it. */
@@ -51,7 +52,9 @@ final class Views extends RangeCalls<Views.View> {
   private final SecureRandom random = new SecureRandom();
 
   private final Map<Long, View> byId = new HashMap<>();
-  private final Set<View> waiting = new LinkedHashSet<>();
+
+  /** The waiting views by principal. Their iteration order is that of their arrival. */
+  private final Multimap<String, View> waiting = LinkedHashMultimap.create();
 
   /** The size of {@link #waiting}, for other threads. */
   private volatile int waitingCount;
@@ -73,18 +76,18 @@ final class Views extends RangeCalls<Views.View> {
 
   /** Opens a view, queues it or rejects it. Called from the gRPC method handler. */
   void openView(ScanRequest request, Authorizer access, ServerCallStreamObserver<ScanReply> out) {
-    View view = new View(request, access.id(), out);
+    View view = new View(request, out);
     start(view, access, view::enqueue);
   }
 
   /** Starts a read in a view, or rejects it. Called from the gRPC method handler. */
   void read(ScanRequest request, Authorizer access, ServerCallStreamObserver<ScanReply> out) {
-    ViewRead read = new ViewRead(this, request, access.id(), out);
+    ViewRead read = new ViewRead(this, request, out);
     start(read, access, read::takeTurn);
   }
 
   private void start(Call<ScanReply> call, Authorizer access, Runnable firstStep) {
-    call.sender = access.client();
+    call.attribute(access);
     call.listen();
     Refusal.Builder refusal = admit(call.range, access);
     if (refusal == null) {
@@ -105,7 +108,7 @@ final class Views extends RangeCalls<Views.View> {
     }
     Refusal.Builder refusal = Refusals.wrongCluster(request.getCluster(), identity);
     if (refusal == null) {
-      refusal = access.checkRateLimit();
+      refusal = access.checkRateLimit(Math.max(1, request.getInView().getKeysCount()), false);
     }
     if (refusal == null) {
       refusal = checkAccess(request, access);
@@ -163,16 +166,20 @@ final class Views extends RangeCalls<Views.View> {
     return waitingCount;
   }
 
-  private void admitWaiting() {
+  /** Opens the waiting views that fit, now that a view of this principal has ended. */
+  private void admitWaiting(String principal) {
+    while (waiting.containsKey(principal) && hasOwnPlace(principal)) {
+      giveTurn(waiting.get(principal).iterator().next());
+    }
     while (!waiting.isEmpty() && checkCapacity() == null) {
-      giveTurn(waiting.iterator().next());
+      giveTurn(waiting.values().iterator().next());
     }
   }
 
   private void giveTurn(View next) {
-    waiting.remove(next);
+    waiting.remove(next.principal, next);
     waitingCount = waiting.size();
-    open.add(next);
+    addOpen(next);
     Refusal.Builder refusal = committer.offer(next);
     if (refusal != null) {
       next.refused(refusal);
@@ -181,7 +188,6 @@ final class Views extends RangeCalls<Views.View> {
 
   /** The call that holds one view. It outlives a revocation, so that reads learn the reason. */
   final class View extends RangeCalls.Call<ScanReply> {
-    private final String principal;
     private final long startNanos = System.nanoTime();
     private long id;
 
@@ -190,13 +196,13 @@ final class Views extends RangeCalls<Views.View> {
 
     private String revocation = "";
 
-    private View(ScanRequest request, String principal, ServerCallStreamObserver<ScanReply> out) {
+    private View(ScanRequest request, ServerCallStreamObserver<ScanReply> out) {
       super(Views.this, RequestMetrics.Kind.SCAN, request, out);
-      this.principal = principal;
     }
 
     private void enqueue() {
-      if (byId.size() >= MAX_CALLS) {
+      boolean hasOwnPlace = hasOwnPlace(principal);
+      if (byId.size() >= MAX_CALLS && !hasOwnPlace) {
         end(Refusals.of(Code.OVERLOADED, byId.size() + 1L, MAX_CALLS));
         return;
       }
@@ -205,7 +211,7 @@ final class Views extends RangeCalls<Views.View> {
         id = random.nextLong();
       } while (id == 0 || byId.putIfAbsent(id, this) != null);
       boolean isNested = range.getOpenView().getNested();
-      if (isNested ? open.size() < nestedLimit : checkCapacity() == null) {
+      if (hasOwnPlace || (isNested ? open.size() < nestedLimit : checkCapacity() == null)) {
         giveTurn(this);
       } else if (isNested) {
         // The client retries. In the queue, it would wait for the view that it holds itself.
@@ -216,7 +222,7 @@ final class Views extends RangeCalls<Views.View> {
                     + nestedLimit
                     + " open ones; pass the outer view on instead"));
       } else {
-        waiting.add(this);
+        waiting.put(principal, this);
         waitingCount = waiting.size();
         send(ScanReply.getDefaultInstance());
       }
@@ -293,8 +299,8 @@ final class Views extends RangeCalls<Views.View> {
     private void release() {
       frozen = null;
       closeView();
-      open.remove(this);
-      admitWaiting();
+      removeOpen(this);
+      admitWaiting(principal);
     }
 
     /** Does nothing: the call's few small replies need no flow control. */
@@ -310,7 +316,7 @@ final class Views extends RangeCalls<Views.View> {
     void end() {
       super.end();
       byId.remove(id);
-      waiting.remove(this);
+      waiting.remove(principal, this);
       waitingCount = waiting.size();
       release();
     }

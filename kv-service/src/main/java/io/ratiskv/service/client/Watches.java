@@ -160,4 +160,10 @@ public final class Watches extends RangeCalls<Watch> {
   public long restarts() {
     return restarts.get();
   }
+
+  /** Returns false: {@code max-clients-per-principal} limits a principal's share of the watches. */
+  @Override
+  boolean hasOwnPlace(String principal) {
+    return false;
+  }
 }

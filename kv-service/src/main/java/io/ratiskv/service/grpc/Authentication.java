@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Identifies the caller by its connection's certificate, and checks that its role may call the
- * method. Every role may call the Kv service; other methods require the admin role unless {@link
- * #mayCall} lists them. A server that relays a call identifies the original caller in a header.
+ * method. Every role but monitor may call the Kv service; other methods require the admin role
+ * unless {@link #mayCall} lists them. A server that relays a call identifies the original caller in
+ * a header.
  */
 public final class Authentication implements ServerInterceptor {
   private static final Context.Key<Principal> CALLER =
@@ -68,7 +69,9 @@ public final class Authentication implements ServerInterceptor {
               caller.get()
                   + " is not permitted to call "
                   + call.getMethodDescriptor().getBareMethodName()
-                  + "; use a certificate with the admin role");
+                  + "; use a certificate with the "
+                  + (mayCall(Role.CLIENT, call.getMethodDescriptor()) ? Role.CLIENT : Role.ADMIN)
+                  + " role");
     }
     if (refusal != null) {
       call.close(refusal, new Metadata());
@@ -87,6 +90,7 @@ public final class Authentication implements ServerInterceptor {
     return switch (role) {
       case ADMIN, ANONYMOUS -> true;
       case CLIENT, READ_ONLY -> isAboutKeys;
+      case MONITOR -> false;
       // A server changes the membership when it rejoins. This grants nothing that it could not
       // already do through the peer port.
       case PEER ->

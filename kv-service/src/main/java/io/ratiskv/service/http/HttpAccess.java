@@ -1,5 +1,7 @@
 package io.ratiskv.service.http;
 
+import static java.util.Objects.requireNonNull;
+
 import io.ratiskv.service.client.Quotas;
 import io.ratiskv.service.monitor.Answer;
 import io.ratiskv.service.security.Credentials;
@@ -10,6 +12,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,10 +54,11 @@ final class HttpAccess {
   }
 
   /** Returns a connection's TLS engine, or null for plaintext. Client certificates are optional. */
-  @Nullable SSLEngine tls() {
+  @Nullable SSLEngine tls(Channel connection) {
     if (tls == null) {
       return null;
     }
+    requireNonNull(security.clients()).closeWhenInvalid(connection);
     SSLEngine engine = tls.createSSLEngine();
     engine.setUseClientMode(false);
     engine.setWantClientAuth(security.config().knowsClients());

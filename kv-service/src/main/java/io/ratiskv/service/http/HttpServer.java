@@ -187,7 +187,7 @@ public final class HttpServer implements AutoCloseable {
     channel
         .pipeline()
         .addLast(new IdleStateHandler(true, 0, idleMillis, idleMillis, TimeUnit.MILLISECONDS));
-    SSLEngine tls = access.tls();
+    SSLEngine tls = access.tls(channel);
     if (tls != null) {
       channel.pipeline().addLast(new SslHandler(tls));
     }

@@ -16,6 +16,7 @@ import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.EngineStatus;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Supplier;
 
 /** Provides this server's status and metrics. Thread-safe and non-blocking. */
@@ -31,7 +32,8 @@ public record StatusReport(
     RaftHealth health,
     LastBackup lastBackup,
     BackupProgress backup,
-    Supplier<Duration> checkTime) {
+    Supplier<Duration> checkTime,
+    Supplier<List<Long>> rulesDigests) {
   /** The periodic checks drive expiry and elections, so a server is not ready without them. */
   private static final Duration MAX_CHECK_TIME = Duration.ofSeconds(10);
 
@@ -76,6 +78,7 @@ public record StatusReport(
             .setUptimeMillis(ManagementFactory.getRuntimeMXBean().getUptime())
             .setReady(readiness.isReady())
             .setReadiness(readiness.words())
+            .addAllRulesDigests(rulesDigests.get())
             .setEngine(engine.engine().toString())
             .setDiskBytes(engine.diskBytes())
             .setDiskFreeBytes(sizes.free())

@@ -1,18 +1,22 @@
 package io.ratiskv.service.security;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
 
 import io.ratiskv.protocol.TypedText;
 import java.io.IOException;
-import java.net.URLDecoder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.apache.ratis.thirdparty.com.google.common.hash.Hashing;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
@@ -21,56 +25,51 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * <pre>
  * # principal      actions      key prefix
  * client/billing   read,write   billing/
- * client/*         read         public/
+ * client/*         read,write   tenants/{name}/
+ * client/reports   read         orders/eu       open-ended
  * read-only/*      read         *
  * </pre>
  *
- * <p>Everything else is denied. {@code *} alone in the third column means all keys. Prefixes are
- * percent-encoded: {@code %20} is a space, and whitespace and invisible characters must be encoded.
- * The last line must end with a newline, so that a truncated file is detected. The role {@code
- * read-only} cannot be granted write access.
+ * <p>Everything else is denied. {@code *} alone in the third column means all keys, and {@code
+ * {name}} stands for the caller's name. A prefix that ends in an unencoded letter or digit needs
+ * the word {@code open-ended}. Prefixes are percent-encoded: {@code %20} is a space, and whitespace
+ * and invisible characters must be encoded. The last line must end with a newline, so that a
+ * truncated file is detected. The role {@code read-only} cannot be granted write access.
+ *
+ * <p>Immutable. The cost of a check does not depend on the rules of other principals.
  */
 public final class AccessRules {
-  /** The default rules: clients may read and write all keys; read-only clients may read them. */
-  public static final AccessRules OPEN =
-      new AccessRules(
-          List.of(
-              new Rule(Role.CLIENT, "*", EnumSet.allOf(Action.class), ByteString.EMPTY),
-              new Rule(Role.READ_ONLY, "*", EnumSet.of(Action.READ), ByteString.EMPTY)));
-
   private static final int MAX_RULES = 10_000;
 
-  private final List<Rule> rules;
+  /** The default rules: clients may read and write all keys; read-only clients may read them. */
+  public static final AccessRules OPEN =
+      parse(List.of("client/* read,write *", "read-only/* read *"));
 
-  private record Rule(Role role, String name, Set<Action> actions, ByteString prefix) {
-    boolean concerns(Principal principal, Action action) {
-      return role == principal.role()
-          && actions.contains(action)
-          && (name.equals("*") || name.equals(principal.name()));
-    }
+  private record Subject(Role role, String name, Action action) {}
 
-    boolean covers(ByteString from, ByteString end) {
-      return from.startsWith(prefix) && !isBeyond(end);
-    }
-
-    /** Returns whether a range that ends at {@code end} extends past the keys with the prefix. */
-    private boolean isBeyond(ByteString end) {
-      int last = prefix.size() - 1;
-      while (last >= 0 && prefix.byteAt(last) == (byte) 0xff) {
-        last--;
-      }
-      if (last < 0) {
-        return false;
-      }
-      // The first key above all keys with the prefix.
-      byte[] next = prefix.substring(0, last + 1).toByteArray();
-      next[last]++;
-      return end.isEmpty() || Arrays.compareUnsigned(end.toByteArray(), next) > 0;
-    }
-  }
+  private final Map<Subject, Grants> grants = new HashMap<>();
+  private final long digest;
 
   private AccessRules(List<Rule> rules) {
-    this.rules = List.copyOf(rules);
+    rules.stream()
+        .collect(
+            Collectors.groupingBy(
+                rule -> new Subject(rule.grantee().role(), rule.grantee().name(), rule.action())))
+        .forEach((subject, own) -> grants.put(subject, new Grants(own)));
+    String canonical =
+        rules.stream().map(AccessRules::canonical).distinct().sorted().collect(joining("\n"));
+    digest = Hashing.sha256().hashString(canonical, UTF_8).asLong() >>> 16;
+  }
+
+  /** Servers of different releases compare the digests of this text, so it must not change. */
+  private static String canonical(Rule rule) {
+    ByteString tail = rule.tail();
+    return String.join(
+        " ",
+        rule.grantee().id(),
+        rule.action().name(),
+        HexFormat.of().formatHex(rule.head().toByteArray()),
+        tail == null ? "" : HexFormat.of().formatHex(tail.toByteArray()));
   }
 
   /** Reads the rules from a file. An exception names the file and the invalid line. */
@@ -96,98 +95,82 @@ public final class AccessRules {
   /** Parses rules. An {@link IllegalArgumentException} names the invalid line. */
   public static AccessRules parse(List<String> lines) {
     List<Rule> rules = new ArrayList<>();
+    NavigableMap<ByteString, Integer> linesOfNames = new TreeMap<>(Grants.KEY_ORDER);
+    int count = 0;
     for (int i = 0; i < lines.size(); i++) {
       String line = TypedText.strip(lines.get(i));
       if (line.isEmpty() || line.startsWith("#")) {
         continue;
       }
-      if (rules.size() == MAX_RULES) {
+      if (++count > MAX_RULES) {
         throw new IllegalArgumentException("more than " + MAX_RULES + " rules");
       }
       try {
-        rules.add(rule(TypedText.check(line).split("\\s+", -1)));
+        rules.addAll(Rule.parse(TypedText.check(line)));
       } catch (IllegalArgumentException e) {
         throw new IllegalArgumentException("line " + (i + 1) + ": " + e.getMessage(), e);
       }
+      Rule last = rules.get(rules.size() - 1);
+      if (last.tail() != null) {
+        linesOfNames.putIfAbsent(last.head(), i + 1);
+      }
     }
+    checkNamesAreApart(linesOfNames);
     return new AccessRules(rules);
   }
 
-  private static Rule rule(String... words) {
-    if (words.length != 3) {
-      throw new IllegalArgumentException(
-          "a rule must have three fields: ROLE/NAME, the allowed actions, and a key prefix or *"
-              + " for all keys; encode a space as %20 and a leading * as %2A");
-    }
-    int slash = words[0].indexOf('/');
-    Role role =
-        Role.parse(words[0].substring(0, Math.max(slash, 0)))
-            .filter(found -> found == Role.CLIENT || found == Role.READ_ONLY)
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "'" + words[0] + "' is neither client/NAME nor read-only/NAME"));
-    String name = words[0].substring(slash + 1);
-    if (!name.equals("*") && !Principal.isName(name)) {
-      throw new IllegalArgumentException("'" + name + "' is neither a name nor *");
-    }
-    Set<Action> actions = actions(words[1]);
-    if (role == Role.READ_ONLY && actions.contains(Action.WRITE)) {
-      throw new IllegalArgumentException("the read-only role cannot be granted write access");
-    }
-    return new Rule(
-        role, name, actions, words[2].equals("*") ? ByteString.EMPTY : prefix(words[2]));
+  /**
+   * Rejects a pair such as <code>{name}/</code> and <code>logs/{name}/</code>, which would give the
+   * principal "logs" the logs of all others.
+   *
+   * @param lines for each text that precedes the caller's name in a prefix, a line that has it
+   */
+  private static void checkNamesAreApart(NavigableMap<ByteString, Integer> lines) {
+    lines.forEach(
+        (head, line) -> {
+          for (var longer : lines.tailMap(head, false).entrySet()) {
+            if (!longer.getKey().startsWith(head)) {
+              break;
+            }
+            if (Rule.isInNames(longer.getKey().byteAt(head.size()))) {
+              throw new IllegalArgumentException(
+                  "line %d: a principal's name can make this prefix include the prefixes that line %d grants to others. Make the two prefixes differ before {name} in this line, or put {name} at the same position"
+                      .formatted(line, longer.getValue()));
+            }
+          }
+        });
   }
 
-  private static Set<Action> actions(String text) {
-    Set<Action> actions = EnumSet.noneOf(Action.class);
-    for (String word : text.split(",", -1)) {
-      actions.add(
-          switch (word) {
-            case "read" -> Action.READ;
-            case "write" -> Action.WRITE;
-            default ->
-                throw new IllegalArgumentException("'" + word + "' is neither read nor write");
-          });
-    }
-    return actions;
+  /** Returns a 48-bit hash of the rules, which ignores their order, comments and spacing. */
+  public long digest() {
+    return digest;
   }
 
-  private static ByteString prefix(String text) {
-    // Use one character per byte, and escape '+', which URLDecoder would turn into a space.
-    String encoded = new String(text.getBytes(UTF_8), ISO_8859_1).replace("+", "%2B");
-    try {
-      return ByteString.copyFrom(URLDecoder.decode(encoded, ISO_8859_1).getBytes(ISO_8859_1));
-    } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException("% must be followed by two hexadecimal digits", e);
-    }
-  }
-
-  private boolean isAllowed(Principal principal, Action action, Predicate<Rule> covers) {
+  private boolean isAllowed(Principal principal, Action action, Predicate<Grants> test) {
     if (principal.role().isUnlimited()) {
       return true;
     }
-    for (Rule rule : rules) {
-      if (rule.concerns(principal, action) && covers.test(rule)) {
-        return true;
-      }
+    Grants ofRole = grants.get(new Subject(principal.role(), Rule.ANY_NAME, action));
+    if (ofRole != null && test.test(ofRole)) {
+      return true;
     }
-    return false;
+    Grants own = grants.get(new Subject(principal.role(), principal.name(), action));
+    return own != null && test.test(own);
   }
 
   /** Returns whether the action is allowed for at least one key. */
   public boolean allowsAny(Principal principal, Action action) {
-    return isAllowed(principal, action, rule -> true);
+    return isAllowed(principal, action, found -> true);
   }
 
   /** Returns whether the action is allowed for every key. */
   public boolean allowsAll(Principal principal, Action action) {
-    return isAllowed(principal, action, rule -> rule.prefix().isEmpty());
+    return allows(principal, action, ByteString.EMPTY);
   }
 
   /** Returns whether the action is allowed for this key. */
   public boolean allows(Principal principal, Action action, ByteString key) {
-    return isAllowed(principal, action, rule -> key.startsWith(rule.prefix()));
+    return isAllowed(principal, action, found -> found.hasPrefixOf(key, principal, any -> true));
   }
 
   /**
@@ -198,6 +181,24 @@ public final class AccessRules {
    * @param end the end key, exclusive; empty for no upper bound
    */
   public boolean allowsRange(Principal principal, Action action, ByteString from, ByteString end) {
-    return isAllowed(principal, action, rule -> rule.covers(from, end));
+    return isAllowed(
+        principal,
+        action,
+        found -> found.hasPrefixOf(from, principal, prefix -> !isBeyond(end, prefix)));
+  }
+
+  /** Returns whether a range that ends at {@code end} extends past the keys with the prefix. */
+  private static boolean isBeyond(ByteString end, ByteString prefix) {
+    int last = prefix.size() - 1;
+    while (last >= 0 && prefix.byteAt(last) == (byte) 0xff) {
+      last--;
+    }
+    if (last < 0) {
+      return false;
+    }
+    // The first key above all keys with the prefix.
+    byte[] next = prefix.substring(0, last + 1).toByteArray();
+    next[last]++;
+    return end.isEmpty() || Arrays.compareUnsigned(end.toByteArray(), next) > 0;
   }
 }

@@ -7,8 +7,8 @@ package io.ratiskv.service.security;
  *     for relayed calls
  * @param streams the maximum number of streams per principal; each client, scan and watch is one.
  *     Anonymous clients have no limit
- * @param requestsPerSecond the rate limit per principal; 0: no limit. A write batch counts as one
- *     request, and so does a read of several keys
+ * @param requestsPerSecond the rate limit per principal; 0: no limit. Each operation of a batch
+ *     counts, and so does each key of a read
  */
 public record ClientLimits(int connections, int streams, int requestsPerSecond) {
   /**

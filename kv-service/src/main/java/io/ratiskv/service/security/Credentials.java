@@ -29,6 +29,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
 import org.apache.ratis.thirdparty.io.grpc.util.AdvancedTlsX509KeyManager;
 import org.apache.ratis.thirdparty.io.grpc.util.AdvancedTlsX509TrustManager;
+import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSslSessionContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.ReferenceCountedOpenSslContext;
@@ -40,7 +41,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The key, certificate and trusted CAs of one TLS endpoint. When the files change, the next
- * handshake uses the new contents. Existing connections stay open.
+ * handshake uses the new contents. An accepted connection stays open until the other side's
+ * certificate expires or loses its CA.
  *
  * <p>A new certificate replaces the previous one only if it passes its {@link CertificateCheck}.
  * The problems that the first certificate has are only logged, because they may not matter: a
@@ -86,6 +88,7 @@ public final class Credentials implements PortTls {
   private final AdvancedTlsX509KeyManager keys = new AdvancedTlsX509KeyManager();
   private final @Nullable AdvancedTlsX509TrustManager trust;
   private final SslContext listening;
+  private final AcceptedConnections accepted = new AcceptedConnections();
   private final CertificateCheck check;
   private final FileWatch<Loaded> own;
   private final List<FileWatch<List<X509Certificate>>> authorities = new ArrayList<>();
@@ -150,6 +153,7 @@ public final class Credentials implements PortTls {
     if (trust != null && !current.equals(trusted)) {
       try {
         trust.updateTrustCredentials(current.toArray(X509Certificate[]::new));
+        accepted.trust(current);
       } catch (GeneralSecurityException e) {
         throw new IOException("cannot load the CA certificates: " + e.getMessage(), e);
       }
@@ -286,7 +290,7 @@ public final class Credentials implements PortTls {
     return Pem.identity(files.certificate(), key);
   }
 
-  /** Reloads the files if they have changed. */
+  /** Reloads the files if they have changed, and closes connections that are no longer valid. */
   void reload() {
     authorities.forEach(FileWatch::poll);
     own.poll();
@@ -295,6 +299,7 @@ public final class Credentials implements PortTls {
     } catch (IOException e) {
       LOG.warn("{}; keeping the previous version", e.getMessage());
     }
+    accepted.check();
   }
 
   /** Returns when this endpoint's certificate, or the first of its issuers, expires. */
@@ -327,6 +332,13 @@ public final class Credentials implements PortTls {
   }
 
   @Override
+  public void closeWhenInvalid(Channel connection) {
+    if (trust != null) {
+      accepted.add(connection);
+    }
+  }
+
+  @Override
   public boolean isAdmin(@Nullable SSLSession session) {
     return Principal.ofSession(session).filter(caller -> caller.role() == Role.ADMIN).isPresent();
   }
@@ -354,7 +366,7 @@ public final class Credentials implements PortTls {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(
-          new KeyManager[] {keys},
+          new KeyManager[] {JdkTls.withoutResumption(keys)},
           trust == null ? new TrustManager[0] : new TrustManager[] {trust},
           null);
       context.getServerSessionContext().setSessionTimeout(SESSION_SECONDS);

@@ -21,6 +21,9 @@ import org.slf4j.LoggerFactory;
 final class JdkTls {
   private static final Set<Integer> CURVE_BITS = Set.of(256, 384);
 
+  /** The cipher suite of an engine until its first handshake is complete. */
+  private static final String NO_CIPHER_SUITE = "SSL_NULL_WITH_NULL_NULL";
+
   /** Whether the servers in this JVM use the JDK's TLS on their client and peer ports. */
   static final boolean IS_USED = !OpenSsl.isAvailable();
 
@@ -64,15 +67,19 @@ final class JdkTls {
   }
 
   /**
-   * Returns keys for a server context that resumes no session, provided that it issues no stateless
-   * tickets. The JDK has no switch for its session cache. But every full handshake chooses a key,
-   * and a session that is invalidated at that point is not cached.
+   * Returns keys for a server context that resumes no session and refuses renegotiation, provided
+   * that it issues no stateless tickets. The JDK has no such switches for one context. But every
+   * full handshake chooses a key, and a session that is invalidated at that point is not cached.
    */
   static X509ExtendedKeyManager withoutResumption(X509ExtendedKeyManager keys) {
     return new X509ExtendedKeyManager() {
       @Override
       public @Nullable String chooseEngineServerAlias(
           String type, Principal @Nullable [] issuers, SSLEngine engine) {
+        if (!engine.getSession().getCipherSuite().equals(NO_CIPHER_SUITE)) {
+          // This is a second handshake, which fails without a key.
+          return null;
+        }
         engine.getHandshakeSession().invalidate();
         return keys.chooseEngineServerAlias(type, issuers, engine);
       }

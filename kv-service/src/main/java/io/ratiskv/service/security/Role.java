@@ -17,6 +17,8 @@ public enum Role {
   CLIENT,
   /** A client that may only read, subject to the access rules. */
   READ_ONLY,
+  /** A monitoring system, which may read the status and the metrics, but no keys. */
+  MONITOR,
   /** A client of a port that requires no certificate. Has the same permissions as ADMIN. */
   ANONYMOUS;
 

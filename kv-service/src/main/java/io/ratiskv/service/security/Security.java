@@ -23,6 +23,7 @@ public final class Security implements AutoCloseable {
   private final @Nullable Credentials peers;
   private final @Nullable Credentials asking;
   private final FileWatch<AccessRules> rules;
+  private final RecentDigests digests = new RecentDigests();
   private final TaskThread watch = new TaskThread("kv-certificates");
 
   private Security(SecurityConfig config, List<String> clientHosts, List<String> peerHosts)
@@ -66,6 +67,7 @@ public final class Security implements AutoCloseable {
             "access rules",
             file == null ? List.of() : List.of(file),
             previous -> file == null ? AccessRules.OPEN : AccessRules.read(file));
+    digests.add(rules.content().digest(), System.nanoTime());
   }
 
   /** Loads all files and starts watching them. An exception names the unusable file and why. */
@@ -78,7 +80,13 @@ public final class Security implements AutoCloseable {
    */
   public static Security open(SecurityConfig config, String clientHost, String peerHost)
       throws IOException {
-    return watched(new Security(config, List.of(clientHost), List.of(peerHost)));
+    Security security = new Security(config, List.of(clientHost), List.of(peerHost));
+    if (config.knowsClients() && config.rules() == null) {
+      LOG.info(
+          "this server has no access rules: every client can read and write all keys. To restrict"
+              + " clients, specify the rules with --access-rules");
+    }
+    return watched(security);
   }
 
   private static Security watched(Security security) {
@@ -118,6 +126,7 @@ public final class Security implements AutoCloseable {
   private void reload() {
     Stream.of(clients, peers, asking).filter(Objects::nonNull).forEach(Credentials::reload);
     rules.poll();
+    digests.add(rules.content().digest(), System.nanoTime());
   }
 
   public SecurityConfig config() {
@@ -142,6 +151,16 @@ public final class Security implements AutoCloseable {
   /** Returns the current access rules. */
   public AccessRules rules() {
     return rules.content();
+  }
+
+  /** Returns the digests of the rules of the last minute. The last is that of the current ones. */
+  public List<Long> rulesDigests() {
+    return digests.list();
+  }
+
+  /** Returns whether the rules file is invalid, so that an earlier version is still in effect. */
+  public boolean hasRulesReloadFailed() {
+    return rules.hasFailed();
   }
 
   @Override

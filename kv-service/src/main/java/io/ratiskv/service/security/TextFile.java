@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.file.AccessDeniedException;
@@ -15,18 +16,22 @@ import java.nio.file.Path;
 public final class TextFile {
   private static final String BYTE_ORDER_MARK = "\uFEFF";
 
+  /** Enough for 10,000 access rules of 800 bytes. */
+  private static final int MAX_BYTES = 8 << 20;
+
   private TextFile() {}
 
   /**
    * Returns the text without a byte order mark.
    *
-   * @throws IOException if there is no such file, or it isn't in UTF-8; the message names the file
-   *     and the line
+   * @throws IOException if there is no such file, or it is too large or not in UTF-8; the message
+   *     names the file and the line
    */
   public static String read(Path file) throws IOException {
     byte[] bytes;
-    try {
-      bytes = Files.readAllBytes(file);
+    try (InputStream in = Files.newInputStream(file)) {
+      // A pipe or a device has no size.
+      bytes = in.readNBytes(MAX_BYTES + 1);
     } catch (NoSuchFileException e) {
       throw new IOException("file not found: " + file, e);
     } catch (AccessDeniedException e) {
@@ -36,6 +41,11 @@ public final class TextFile {
           e);
     } catch (IOException e) {
       throw new IOException("cannot read " + file + ": " + e.getMessage(), e);
+    }
+    if (bytes.length > MAX_BYTES) {
+      throw new IOException(
+          "%s is larger than %d MiB, the limit for settings and access rules: check the file name"
+              .formatted(file, MAX_BYTES >> 20));
     }
     CharBuffer decoded = CharBuffer.allocate(bytes.length);
     boolean fails = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes), decoded, true).isError();

@@ -23,6 +23,7 @@ import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Principal;
 import io.ratiskv.service.security.Role;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
@@ -225,6 +226,21 @@ class AccessTest {
     assertThat(call.sent().get(1).getRead().getAllFields()).isEmpty();
     assertThat(Metrics.text(registry))
         .contains("{kind=\"read\",outcome=\"denied\"} 1.0", "{kind=\"read\",outcome=\"done\"} 0.0");
+  }
+
+  @Test
+  void eachKeyOfAReadCountsAgainstTheRateLimitThatTheWelcomeNames() {
+    limits = new ClientLimits(1, 1, 10);
+    StreamObserver<ClientMessage> handler = greeted("client/billing read *");
+    Read read =
+        Read.newBuilder().addAllKeys(Collections.nCopies(10, ByteString.copyFromUtf8("k"))).build();
+
+    handler.onNext(ClientMessage.newBuilder().setStaleRead(read).build());
+    handler.onNext(ClientMessage.newBuilder().setStaleRead(read).build());
+
+    assertThat(call.sent().get(0).getWelcome().getOperationsPerSecond()).isEqualTo(10);
+    assertThat(call.sent().get(1).getRead().getResultsCount()).isEqualTo(10);
+    assertThat(call.sent().get(2).getRefusal().getCode()).isEqualTo(Code.OVERLOADED);
   }
 
   @Test

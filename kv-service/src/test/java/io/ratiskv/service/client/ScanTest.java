@@ -155,7 +155,7 @@ class ScanTest {
     FakeCall<ScanReply> call = new FakeCall<>();
     call.whenSent(
         () -> {
-          String prefix = call.sent().size() == 1 ? "b/" : "c";
+          String prefix = call.sent().size() == 1 ? "b/" : "c/";
           rules.set(AccessRules.parse(List.of("client/billing read " + prefix)));
         });
 
@@ -373,6 +373,27 @@ class ScanTest {
     await().until(() -> scans.open() == 1);
     assertThat(keys(replies(ScanRequest.newBuilder()))).hasSize(5);
     assertThat(waiting.sent()).as("after its end").isEmpty();
+  }
+
+  @Test
+  void aPrincipalCanOpenScansWhileAnotherHasUsedUpTheLimit() throws Exception {
+    for (int i = 0; i < 2; i++) {
+      FakeCall<ScanReply> slow = new FakeCall<>();
+      slow.setReady(false);
+      begin(ScanRequest.newBuilder(), slow);
+    }
+    await().until(() -> scans.open() == 2);
+    Quotas quotas = new Quotas(ClientLimits.DEFAULT, () -> 0);
+    Principal other = new Principal(Role.CLIENT, "other");
+    FakeCall<ScanReply> call = new FakeCall<>();
+
+    scans.begin(
+        ScanRequest.getDefaultInstance(),
+        new Authorizer(other, () -> AccessRules.OPEN, raft, quotas),
+        call);
+    raft.nextLeadershipCheck().accept(0);
+
+    assertThat(keys(completed(call))).hasSize(5);
   }
 
   @Test

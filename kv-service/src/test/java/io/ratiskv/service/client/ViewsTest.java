@@ -171,6 +171,24 @@ class ViewsTest {
   }
 
   @Test
+  void everyPrincipalHasItsOwnPlaceWhichItsNextViewGetsAheadOfTheQueue() throws Exception {
+    confirm(request(), 0);
+    FakeCall<ScanReply> queued = request();
+    for (int i = 0; i < 5; i++) {
+      caller = new Principal(Role.CLIENT, "tenant" + i);
+      FakeCall<ScanReply> first = request();
+      assertThat(value(confirm(first, 0))).isEqualTo("old");
+      FakeCall<ScanReply> second = request();
+      assertThat(reply(second, 0)).isEqualTo(ScanReply.getDefaultInstance());
+
+      first.cancel();
+
+      assertThat(value(confirm(second, 1))).isEqualTo("old");
+    }
+    assertThat(queued.sent()).containsExactly(ScanReply.getDefaultInstance());
+  }
+
+  @Test
   void nestedViewsSkipTheQueueUpToFiveTimesTheLimit() throws Exception {
     confirm(request(), 0);
     FakeCall<ScanReply> queued = request();
@@ -260,7 +278,7 @@ class ViewsTest {
   @Test
   void eachReadIsCheckedAgainstTheCurrentRulesAndTheViewsOwner() throws Exception {
     long id = confirm(request(), 0);
-    rules = AccessRules.parse(List.of("client/billing read a", "client/other read *"));
+    rules = AccessRules.parse(List.of("client/billing read a open-ended", "client/other read *"));
 
     assertThat(value(id)).isEqualTo("old");
     assertThat(read(id, "a", "b").getRefusal().getCode()).isEqualTo(Code.DENIED);

@@ -606,7 +606,7 @@ class WatchTest {
     watches.close();
     watches = watches(committer, 2, Duration.ofDays(1));
     FakeCall<WatchReply> call = begin(range().setAfterVersion(3));
-    rules = AccessRules.parse(List.of("client/billing read b/1"));
+    rules = AccessRules.parse(List.of("client/billing read b/1 open-ended"));
     write(put("b/2", "secret"));
     assertThat(refusal(call).getCode()).isEqualTo(Code.DENIED);
     assertThat(call.sent()).allMatch(reply -> reply.getChangesCount() == 0);
@@ -615,7 +615,7 @@ class WatchTest {
   @Test
   void aWatchIsClosedWhenItsClientLosesReadAccess() throws Exception {
     FakeCall<WatchReply> call = begin(range());
-    rules = AccessRules.parse(List.of("client/billing read b/1"));
+    rules = AccessRules.parse(List.of("client/billing read b/1 open-ended"));
     assertThat(refusal(call).getCode()).isEqualTo(Code.DENIED);
     assertThat(refusal(call(range())).getCode()).isEqualTo(Code.DENIED);
   }

@@ -37,6 +37,11 @@ class AuthenticationTest {
   }
 
   @Test
+  void aMonitorMayOnlyGetTheStatus() {
+    assertThat(calls(Role.MONITOR)).containsExactlyInAnyOrder("GetStatus", "GetMemberStatuses");
+  }
+
+  @Test
   void serversMayUseKeysAndGetAndChangeTheMembers() {
     assertThat(calls(Role.PEER))
         .containsExactlyInAnyOrder(

@@ -36,6 +36,7 @@ class StatusJsonTest {
                 + "\"cacheHits\":0,\"cacheMisses\":0,\"writeStallMillis\":0,"
                 + "\"step\":\"\",\"stepDoneBytes\":0,\"stepTotalBytes\":0,"
                 + "\"release\":\"\",\"storeFull\":false,"
-                + "\"backupRequestAgeMillis\":0,\"backupLagMillis\":0,\"backupGapAgeMillis\":0}");
+                + "\"backupRequestAgeMillis\":0,\"backupLagMillis\":0,\"backupGapAgeMillis\":0,"
+                + "\"rulesDigests\":[]}");
   }
 }

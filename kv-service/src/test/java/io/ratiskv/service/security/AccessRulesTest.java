@@ -1,5 +1,6 @@
 package io.ratiskv.service.security;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,6 +8,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Random;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,7 +63,8 @@ class AccessRulesTest {
   @Test
   void aRangeIsAllowedOnlyIfASingleRuleCoversAllOfIt() {
     AccessRules rules =
-        AccessRules.parse(List.of("client/* read a/", "client/* read a0", "client/* read b%FF"));
+        AccessRules.parse(
+            List.of("client/* read a/", "client/* read a0 open-ended", "client/* read b%FF"));
     assertThat(mayRange(rules, "a/", "a0")).isTrue();
     assertThat(mayRange(rules, "a/1", "a/2")).isTrue();
     assertThat(mayRange(rules, "a/", "a1")).as("two rules together").isFalse();
@@ -96,8 +102,8 @@ class AccessRulesTest {
   /** Rules that are pasted from a web page often contain invisible characters. */
   @Test
   void invisibleWhitespaceIsTrimmedAroundARuleAndRejectedInsideIt() {
-    AccessRules rules = AccessRules.parse(List.of("\u200Bclient/* read a\u00A0"));
-    assertThat(may(rules, OTHER, Action.READ, "ab")).isTrue();
+    AccessRules rules = AccessRules.parse(List.of("\u200Bclient/* read a/\u00A0"));
+    assertThat(may(rules, OTHER, Action.READ, "a/b")).isTrue();
     assertThatThrownBy(() -> AccessRules.parse(List.of("client/* read \u00A0a")))
         .hasMessageStartingWith("line 1: invisible character U+00A0");
     AccessRules meant = AccessRules.parse(List.of("client/* read a%C2%A0"));
@@ -115,7 +121,7 @@ class AccessRulesTest {
 
   @Test
   void aTruncatedRulesFileIsRejected(@TempDir Path directory) throws IOException {
-    Path file = Files.writeString(directory.resolve("rules"), "client/* read secret/of/all\n");
+    Path file = Files.writeString(directory.resolve("rules"), "client/* read secret/of/all/\n");
     assertThat(may(AccessRules.read(file), OTHER, Action.READ, "secret")).isFalse();
     Files.writeString(file, "client/* read s");
     assertThatThrownBy(() -> AccessRules.read(file))
@@ -135,15 +141,17 @@ class AccessRulesTest {
       strings = {
         "client/a",
         "client/a read",
-        "client read k",
-        "peer/n1 read k",
-        "admin/x read k",
-        "client/a b read k",
-        "client/ read k",
-        "client/ä read k",
-        "client/* delete k",
-        "client/* read, k",
-        "read-only/* write k",
+        "client read k/",
+        "peer/n1 read k/",
+        "admin/x read k/",
+        "client/a b read k/",
+        "client/ read k/",
+        "client/ä read k/",
+        "client/* delete k/",
+        "client/* read, k/",
+        "read-only/* write k/",
+        "monitor/* read k/",
+        "client/* read k/ more",
         "client/* read %2",
         "client/* read %zz"
       })
@@ -151,5 +159,137 @@ class AccessRulesTest {
     assertThatThrownBy(() -> AccessRules.parse(List.of("# first", line)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("line 2: ");
+  }
+
+  private static AccessRules rules(String... lines) {
+    return AccessRules.parse(List.of(lines));
+  }
+
+  @Test
+  void aMonitorMayUseNoKey() {
+    Principal monitor = new Principal(Role.MONITOR, "prometheus");
+    for (Action action : Action.values()) {
+      assertThat(AccessRules.OPEN.allowsAny(monitor, action)).isFalse();
+    }
+  }
+
+  @Test
+  void oneRuleGivesEachPrincipalThePrefixWithItsName() {
+    AccessRules rules = rules("client/* read,write tenants/{name}/");
+    List<String> names = List.of("other", "other-2", "other.", "Other", "othe", ".", "..", "_");
+    for (String caller : names) {
+      for (String owner : names) {
+        String key = "tenants/" + owner + "/k";
+        assertThat(may(rules, new Principal(Role.CLIENT, caller), Action.WRITE, key))
+            .as("%s writes %s", caller, key)
+            .isEqualTo(caller.equals(owner));
+      }
+    }
+    assertThat(mayRange(rules, "tenants/other/", "tenants/other0")).isTrue();
+    assertThat(mayRange(rules, "tenants/other/", "tenants/other1")).isFalse();
+    assertThat(mayRange(rules, "tenants/", "tenants0")).isFalse();
+    assertThat(may(rules, OTHER, Action.READ, "tenants/{name}/k")).isFalse();
+    assertThat(rules("client/* read {name}/").allowsAll(OTHER, Action.READ)).isFalse();
+    assertThat(may(rules("client/* read %7Bname}/"), OTHER, Action.READ, "{name}/k")).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "t/{name}",
+        "t/{name} open-ended",
+        "t/{name}-",
+        "t/{name}./",
+        "t/{name}_x/",
+        "t/{name}%2D/",
+        "t/{name}{name}/"
+      })
+  void aNameMustBeFollowedByASeparator(String prefix) {
+    assertThatThrownBy(() -> rules("client/* read " + prefix))
+        .hasMessageStartingWith("line 1: ")
+        .hasMessageContaining("{name}");
+  }
+
+  @Test
+  void twoRulesMustNotLetOneNameReachIntoThePrefixOfAnother() {
+    assertThatThrownBy(() -> rules("client/* read logs/{name}/", "read-only/* read {name}/"))
+        .hasMessageStartingWith("line 2: ")
+        .hasMessageContaining("that line 1 grants");
+    assertThatThrownBy(() -> rules("client/* read t/{name}/", "client/* read t/old-{name}/"))
+        .hasMessageContaining("that line 2 grants");
+
+    AccessRules apart =
+        rules("client/* read t/{name}/", "client/* write t/{name}#", "client/* read t/#{name}/");
+    assertThat(may(apart, OTHER, Action.READ, "t/#other/k")).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"orders/acme", "orders/b42", "café", "a%2520", "{name}/orders"})
+  void aPrefixThatEndsInALetterOrDigitMustBeMarkedAsOpenEnded(String prefix) {
+    assertThatThrownBy(() -> rules("client/* read " + prefix))
+        .hasMessageContaining("line 1: the prefix " + prefix + " ends in a letter or a digit")
+        .hasMessageContaining("open-ended");
+    assertThat(rules("client/* read " + prefix + " open-ended").allowsAny(OTHER, Action.READ))
+        .isTrue();
+  }
+
+  @Test
+  void anOpenEndedPrefixGrantsLongerNamesAndSoDoesOneWithAnEncodedEnd() {
+    AccessRules marked = rules("client/* read orders/acme open-ended");
+    assertThat(may(marked, OTHER, Action.READ, "orders/acme-2")).isTrue();
+    assertThat(rules("client/* read orders/acm%65").digest()).isEqualTo(marked.digest());
+  }
+
+  @Test
+  void theIndexOfPrefixesAgreesWithALinearSearch() {
+    Random random = new Random(152);
+    Supplier<String> word =
+        () ->
+            random
+                .ints(1 + random.nextInt(5), 0, 3)
+                .mapToObj(i -> "#/:".substring(i, i + 1))
+                .collect(Collectors.joining());
+    for (int round = 0; round < 200; round++) {
+      List<String> prefixes = Stream.generate(word).limit(8).toList();
+      AccessRules rules =
+          AccessRules.parse(prefixes.stream().map(each -> "client/other read " + each).toList());
+      for (String key : Stream.generate(word).limit(20).toList()) {
+        assertThat(may(rules, OTHER, Action.READ, key))
+            .as("%s with %s", key, prefixes)
+            .isEqualTo(prefixes.stream().anyMatch(key::startsWith));
+      }
+    }
+  }
+
+  @Test
+  void theDigestDependsOnTheRulesButNotOnTheirForm() {
+    long digest = rules("client/a read,write a/", "client/* read {name}/").digest();
+
+    assertThat(rules("# new", "client/*  read {name}%2F", "client/a write,read a/").digest())
+        .isEqualTo(digest);
+    assertThat(
+            Stream.of(
+                    rules("client/a read a/", "client/* read {name}/"),
+                    rules("client/b read,write a/", "client/* read {name}/"),
+                    rules("client/a read,write a/", "read-only/* read {name}/"),
+                    rules("client/a read,write a/", "client/* read /"),
+                    rules(),
+                    AccessRules.OPEN)
+                .map(AccessRules::digest))
+        .doesNotHaveDuplicates()
+        .doesNotContain(digest);
+  }
+
+  @Test
+  void aDigestIsReportedForAMinuteAfterItsRulesWereReplaced() {
+    RecentDigests digests = new RecentDigests();
+    digests.add(1, 0);
+    digests.add(2, SECONDS.toNanos(1));
+    digests.add(1, SECONDS.toNanos(2));
+    digests.add(1, SECONDS.toNanos(60));
+    assertThat(digests.list()).containsExactly(2L, 1L);
+
+    digests.add(1, SECONDS.toNanos(62));
+    assertThat(digests.list()).containsExactly(1L);
   }
 }

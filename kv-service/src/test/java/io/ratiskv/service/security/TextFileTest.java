@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,5 +47,15 @@ class TextFileTest {
   void theErrorForAMissingFileNamesTheFile() {
     assertThatThrownBy(() -> TextFile.read(directory.resolve("none")))
         .hasMessage("file not found: " + directory.resolve("none"));
+  }
+
+  @Test
+  void aFileOfSeveralGigabytesIsRejectedWithItsNameAndTheLimit() throws IOException {
+    Path file = directory.resolve("backup");
+    try (var sparse = new RandomAccessFile(file.toFile(), "rw")) {
+      sparse.setLength(3L << 30);
+    }
+    assertThatThrownBy(() -> TextFile.read(file))
+        .hasMessageStartingWith(file + " is larger than 8 MiB");
   }
 }

@@ -40,7 +40,8 @@ import picocli.CommandLine.Option;
       "The table shows the servers of --endpoints and all other members, so one endpoint is"
           + " enough. --json and the exit code cover only the servers of --endpoints: the exit code"
           + " is 0 if a majority of them responds and agrees on a leader that is ready, and all"
-          + " have one epoch.",
+          + " have one epoch. It is not 0 if the access rules of two servers in the output have"
+          + " differed for more than a minute.",
       "Below the table, 'releases' shows what each server runs, and 'ID leads' names the leader.",
       "With --wait, --json and the exit code cover all members. The exit code is 0 if all follow one leader that"
           + " accepts writes, and none lags far behind or is still being added.",
@@ -235,7 +236,10 @@ public final class StatusCommand implements Callable<Integer> {
       all.addAll(otherMembers(named));
     }
     var unused = show(all, footer);
-    return ClusterView.of(named).isHealthy() && !ClusterView.of(all).isLeaderStalled()
+    ClusterView members = ClusterView.of(all);
+    return ClusterView.of(named).isHealthy()
+            && !members.isLeaderStalled()
+            && !members.haveRulesDiverged()
         ? ExitCode.DONE
         : ExitCode.UNHEALTHY;
   }

@@ -119,6 +119,7 @@ record StatusResponse(String id, String endpoint, @Nullable ServerStatus status,
         .put("backupRequestAgeMillis", status.backup().requestAge().toMillis())
         .put("backupLagMillis", status.backup().lag().toMillis())
         .put("backupGapAgeMillis", status.backup().gapAge().toMillis())
+        .put("rulesDigests", status.rulesDigests())
         .put("release", status.release());
   }
 

@@ -69,8 +69,8 @@ final class SecurityOptions {
       paramLabel = "NUMBER",
       defaultValue = "0",
       description =
-          "Maximum requests per second per principal, up to 1000000; a batch counts as one"
-              + " request. 0 means unlimited. Default: ${DEFAULT-VALUE}.")
+          "Maximum requests per second per principal, up to 1000000; each operation of a batch"
+              + " and each key of a read counts. 0 means unlimited. Default: ${DEFAULT-VALUE}.")
   private int requestsPerSecond;
 
   /**

@@ -53,7 +53,7 @@ public final class CertificateCommand implements Callable<Integer> {
   @Parameters(
       index = "0",
       paramLabel = "ROLE",
-      description = "peer (a server), admin, client or read-only.")
+      description = "peer (a server), admin, client, read-only or monitor.")
   private String roleName = "";
 
   @Parameters(
@@ -82,7 +82,9 @@ public final class CertificateCommand implements Callable<Integer> {
                 () ->
                     new CommandException(
                         ExitCode.USAGE,
-                        "'" + roleName + "' is not one of peer, admin, client, read-only"));
+                        "'"
+                            + roleName
+                            + "' is not one of peer, admin, client, read-only, monitor"));
     if (!Principal.isName(name)) {
       throw new CommandException(
           ExitCode.USAGE,

@@ -28,6 +28,9 @@ final class WriteBatch {
   /** The watches that this batch may overtake. */
   private final List<WatchStart> watches;
 
+  /** The result of {@link #cost}; -1 until a client with a rate limit needs it. */
+  private int cost = -1;
+
   /** How many times the batch was sent, on all streams. */
   private int sends;
 
@@ -44,6 +47,14 @@ final class WriteBatch {
 
   long sequence() {
     return id.sequence();
+  }
+
+  /** Returns how much of the principal's rate limit the batch uses. */
+  int cost() {
+    if (cost < 0) {
+      cost = writes.stream().mapToInt(PendingWrite::cost).sum();
+    }
+    return cost;
   }
 
   /** Like {@link CallQueue#firstTicket()}. */

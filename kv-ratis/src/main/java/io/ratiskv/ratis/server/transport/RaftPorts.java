@@ -150,6 +150,9 @@ public final class RaftPorts implements GrpcServices.Customizer {
     GrpcConnections.limit(
         builder,
         FileDescriptors.PROCESS.quota(isPeerPort ? "the peer port" : "the Ratis admin port"));
+    if (tls != null) {
+      GrpcConnections.closeWhenInvalid(builder, tls);
+    }
     return isPeerPort
         ? builder
             .intercept(new PeerInterceptor(raft, gate, addresses, leaderProgress, lostEntries))
