@@ -56,7 +56,7 @@ admin put greeting saved
 eventually prints saved admin export greeting --backup /backups/kv
 
 : 'Prometheus discovers the pods, and scrapes them under TLS.'
-kv certificate read-only prometheus
+kv certificate monitor prometheus
 cp distribution/monitoring/alerts.yml certificates
 {
   echo 'global: {scrape_interval: 3s, evaluation_interval: 3s}'

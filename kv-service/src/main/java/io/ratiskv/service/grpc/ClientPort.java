@@ -70,6 +70,7 @@ public final class ClientPort {
       return builder;
     }
     GrpcConnections.pace(builder);
+    GrpcConnections.closeWhenInvalid(builder, credentials);
     return builder.sslContext(credentials.serverContext());
   }
 
