@@ -1,6 +1,7 @@
 package io.ratiskv.it;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,6 +15,7 @@ import io.ratiskv.client.Outcome;
 import io.ratiskv.client.PutResult;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.ServerMessage;
+import io.ratiskv.statemachine.core.Session;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -260,7 +262,9 @@ class BasicOperationsIT {
         stream.send(Messages.batch(other.id(), round, round, Messages.put("both", "other")));
         oneVersion = stream.answer(one.id(), next).getApplied().getResult().getVersion();
         otherVersion = stream.answer(other.id(), round).getApplied().getResult().getVersion();
-        entries = cluster.state(cluster.leader()).sessionLastIndices();
+        entries =
+            cluster.state(cluster.leader()).openSessions().stream()
+                .collect(toMap(Session::id, Session::lastIndex));
       } while (round < 100 && !entries.get(one.id()).equals(entries.get(other.id())));
       assertThat(entries.get(one.id())).isEqualTo(entries.get(other.id()));
 

@@ -1,6 +1,7 @@
 package io.ratiskv.it;
 
 import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.server.transport.DivisionWorkarounds;
@@ -55,7 +56,7 @@ final class MiniRaft extends MiniRaftCluster.RpcBase {
       RaftPeerId id, RaftGroup group, RaftProperties properties) {
     // Allow all peers here, because Links partitions the servers.
     RaftConfig.Port own = new RaftConfig.Port("127.0.0.1", getPort(id, group), null);
-    RaftPorts ports = new RaftPorts(own, null, new PeerGate());
+    RaftPorts ports = new RaftPorts(own, null, new PeerGate(), AddressBook.STORED);
     Parameters parameters = ports.configure(properties);
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters, (port, types) -> ports.customize(port, types).intercept(links));

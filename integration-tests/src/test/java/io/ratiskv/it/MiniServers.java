@@ -2,6 +2,7 @@ package io.ratiskv.it;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.BootstrapState;
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.ratis.server.log.LogWorkarounds;
@@ -14,6 +15,7 @@ import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import io.ratiskv.statemachine.database.DatabaseDirectory;
 import io.ratiskv.statemachine.runtime.DurableFiles;
 import io.ratiskv.statemachine.runtime.Fatal;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
@@ -120,19 +122,27 @@ final class MiniServers {
     Path group = folder(id).toPath().resolve(raft.getGroupId().getUuid().toString());
     if (engine == Engine.MEMORY) {
       // A complete server does this before it starts Ratis.
-      new DatabaseDirectory(group).convertToFile(group.resolve("sm"), Long.MAX_VALUE);
+      new DatabaseDirectory(group, LongSteps.logged())
+          .convertToFile(group.resolve("sm"), Long.MAX_VALUE);
     }
     SnapshotPolicy policy = Engines.snapshots(engine, snapshots);
     raft.setStateMachineRegistry(
         unused ->
-            new KvStateMachine(policy, Engines.storage(engine), this::fatal, new LogWorkarounds()));
+            new KvStateMachine(
+                policy,
+                Engines.storage(engine),
+                LongSteps.logged(),
+                this::fatal,
+                new LogWorkarounds(),
+                entry -> {},
+                () -> {}));
   }
 
   private void attach(String id) throws IOException {
     Node node = node(id);
     node.service =
         new KvService(
-            new RatisRaft(division(id)),
+            new RatisRaft(division(id), AddressBook.STORED),
             BootstrapState.newBuilder()
                 .setFeatureLevel(FeatureLevel.NEWEST)
                 .setCluster(KvCluster.NAME)

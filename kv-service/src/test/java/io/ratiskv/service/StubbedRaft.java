@@ -1,5 +1,6 @@
 package io.ratiskv.service;
 
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.testing.Stubs;
 import java.util.List;
@@ -27,6 +28,6 @@ public final class StubbedRaft extends Stubs<StubbedRaft> {
   }
 
   public RatisRaft raft() {
-    return new RatisRaft(stub(RaftServer.Division.class));
+    return new RatisRaft(stub(RaftServer.Division.class), AddressBook.STORED);
   }
 }

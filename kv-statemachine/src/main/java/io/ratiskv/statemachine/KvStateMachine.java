@@ -97,20 +97,6 @@ public final class KvStateMachine extends BaseStateMachine {
   private volatile @Nullable HistoryFile historyFile;
 
   /**
-   * Creates a state machine with the memory engine and without listeners. A Ratis server cannot run
-   * it, because its workarounds need a {@link LogListener}.
-   */
-  public KvStateMachine(SnapshotPolicy policy, Fatal fatal) {
-    this(policy, StorageConfig.DEFAULT, fatal, LogListener.NONE);
-  }
-
-  /** Creates a state machine that reports its long steps only to the log. */
-  public KvStateMachine(
-      SnapshotPolicy policy, StorageConfig storage, Fatal fatal, LogListener log) {
-    this(policy, storage, LongSteps.logged(), fatal, log, entry -> {}, () -> {});
-  }
-
-  /**
    * Creates a state machine that reports membership and leader changes.
    *
    * @param members receives each committed configuration entry, after Ratis has written it to its

@@ -11,8 +11,6 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * thread-safe and quick. Only {@link #unapplied} is called with the apply lock held.
  */
 public interface LogListener {
-  LogListener NONE = new LogListener() {};
-
   /** Returns the object to which Ratis reports its changes of the log, such as truncations. */
   default StateMachine.DataApi data() {
     return StateMachine.DataApi.DEFAULT;

@@ -3,6 +3,7 @@ package io.ratiskv.statemachine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.DirectoryStorage;
 import io.ratiskv.statemachine.snapshot.SnapshotFiles;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
@@ -20,6 +21,7 @@ class LogPurgeTest {
       new KvStateMachine(
           SnapshotPolicy.DEFAULT,
           StorageConfig.DEFAULT,
+          LongSteps.logged(),
           (reason, message, cause) -> {
             throw new AssertionError(message, cause);
           },
@@ -28,7 +30,9 @@ class LogPurgeTest {
             public void purge(long index) {
               purges.add(index);
             }
-          });
+          },
+          entry -> {},
+          () -> {});
 
   @Test
   void theListenerPurgesTheLogBeforeRatisLearnsOfASnapshot(@TempDir Path root) throws IOException {

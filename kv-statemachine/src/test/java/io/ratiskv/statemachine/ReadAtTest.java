@@ -10,7 +10,9 @@ import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Reply;
 import io.ratiskv.statemachine.core.database.StorageException;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.StorageConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -31,9 +33,14 @@ class ReadAtTest {
   private final KvStateMachine machine =
       new KvStateMachine(
           SnapshotPolicy.DEFAULT,
+          StorageConfig.DEFAULT,
+          LongSteps.logged(),
           (reason, message, cause) -> {
             throw new AssertionError(message, cause);
-          });
+          },
+          new LogListener() {},
+          entry -> {},
+          () -> {});
 
   @Test
   void aReadAtAnIndexFailsUntilTheIndexIsApplied() {

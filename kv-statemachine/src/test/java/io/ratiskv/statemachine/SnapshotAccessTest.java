@@ -3,8 +3,10 @@ package io.ratiskv.statemachine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.statemachine.runtime.Fatal;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.StorageConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,7 +17,14 @@ import org.junit.jupiter.api.io.TempDir;
 class SnapshotAccessTest {
   private final List<Fatal.Reason> halts = new ArrayList<>();
   private final SnapshotAccess snapshots =
-      new KvStateMachine(SnapshotPolicy.DEFAULT, (reason, message, cause) -> halts.add(reason))
+      new KvStateMachine(
+              SnapshotPolicy.DEFAULT,
+              StorageConfig.DEFAULT,
+              LongSteps.logged(),
+              (reason, message, cause) -> halts.add(reason),
+              new LogListener() {},
+              entry -> {},
+              () -> {})
           .snapshots();
 
   @Test

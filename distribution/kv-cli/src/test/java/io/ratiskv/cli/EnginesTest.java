@@ -21,6 +21,7 @@ import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import io.ratiskv.statemachine.database.DatabaseDirectory;
 import io.ratiskv.statemachine.database.DatabaseProvider;
 import io.ratiskv.statemachine.runtime.DurableFiles;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import io.ratiskv.statemachine.snapshot.StorageConfig;
 import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
@@ -137,7 +138,7 @@ class EnginesTest {
     writeAndStop();
     Path group = find(data(), "db").get(0).getParent();
     List<String> before = files(group);
-    DatabaseDirectory database = new DatabaseDirectory(group);
+    DatabaseDirectory database = new DatabaseDirectory(group, LongSteps.logged());
     long dataBytes;
     try (DatabaseDirectory.Opened opened = database.openReadOnly()) {
       dataBytes = opened.state().loaded().state().dataBytes();

@@ -7,6 +7,7 @@ import io.ratiskv.ratis.storage.OfflineData;
 import io.ratiskv.recipes.KvLock;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.snapshot.Backup;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
@@ -57,7 +58,7 @@ class RestoreTest {
   }
 
   private static SnapshotSummary state(String into) throws IOException {
-    try (OfflineData data = OfflineData.open(Path.of(data(into)))) {
+    try (OfflineData data = OfflineData.open(Path.of(data(into)), LongSteps.logged())) {
       return data.state().summary();
     }
   }
@@ -91,7 +92,8 @@ class RestoreTest {
     long version = 1L << 53;
     Path ahead = directory.resolve("ahead");
     try (OutputStream out = Files.newOutputStream(ahead)) {
-      Backup.verify(Path.of(backup)).writeInEpoch(7, version, out);
+      new Backup(Path.of(backup), SnapshotReader.check(Path.of(backup)))
+          .writeInEpoch(7, version, out);
     }
     create("overridden", "restore", ahead.toString(), "--ignore-clock");
     assertThat(state("overridden").version()).isGreaterThan(version);

@@ -20,6 +20,7 @@ import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.database.DatabaseDirectory;
 import io.ratiskv.statemachine.database.DatabaseProvider;
 import io.ratiskv.statemachine.runtime.DurableFiles;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.DamagedSnapshotsException;
 import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
@@ -176,7 +177,7 @@ class RocksRecoveryTest {
   void aRestoredDirectoryIsStreamedInsteadOfLoaded() throws IOException {
     assertThat(fork(data()).exitCode()).isZero();
 
-    try (OfflineData restored = OfflineData.open(directory.resolve("fork/a"))) {
+    try (OfflineData restored = OfflineData.open(directory.resolve("fork/a"), LongSteps.logged())) {
       assertThat(restored.source(directory)).isInstanceOf(Backup.class);
       assertThat(restored.source(directory).summary()).isEqualTo(restored.state().summary());
     }
@@ -185,7 +186,7 @@ class RocksRecoveryTest {
   @Test
   void theLogAfterAnUnfinishedImportIsAppliedToATemporaryDatabase() throws IOException {
     SnapshotSummary expected;
-    try (OfflineData intact = OfflineData.open(data())) {
+    try (OfflineData intact = OfflineData.open(data(), LongSteps.logged())) {
       expected = intact.state().summary();
     }
     Path snapshot = export();
@@ -196,7 +197,7 @@ class RocksRecoveryTest {
     List<String> before = files(data());
     Path scratch = directory.resolve("scratch");
 
-    try (OfflineData importing = OfflineData.open(data())) {
+    try (OfflineData importing = OfflineData.open(data(), LongSteps.logged())) {
       assertThat(importing.source(scratch).summary()).isEqualTo(expected);
       assertThat(find(scratch, ".*\\.sst")).isNotEmpty();
     }
@@ -213,7 +214,8 @@ class RocksRecoveryTest {
   }
 
   private DatabaseDirectory database() throws IOException {
-    return new DatabaseDirectory(find(data(), "db").get(0).resolve("..").normalize());
+    return new DatabaseDirectory(
+        find(data(), "db").get(0).resolve("..").normalize(), LongSteps.logged());
   }
 
   /** Writes the database as a snapshot file. */

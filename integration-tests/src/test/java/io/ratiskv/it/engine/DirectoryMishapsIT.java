@@ -10,6 +10,7 @@ import io.ratiskv.it.Eventually;
 import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.ratis.storage.OfflineData;
 import io.ratiskv.statemachine.runtime.DurableFiles;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -30,7 +31,7 @@ class DirectoryMishapsIT {
       Files.delete(Directories.openSegment(servers.group(0)));
 
       assertStartIsRefused(servers);
-      try (OfflineData data = OfflineData.open(servers.data(0))) {
+      try (OfflineData data = OfflineData.open(servers.data(0), LongSteps.logged())) {
         OfflineData.Contents contents = data.contents();
         assertThatThrownBy(() -> data.checkComplete(contents))
             .hasMessageContaining("Acknowledged writes are missing");

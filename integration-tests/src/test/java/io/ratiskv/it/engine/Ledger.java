@@ -14,6 +14,7 @@ import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.KeyWalk;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -107,13 +108,13 @@ final class Ledger {
   /** Checks the state that a stopped server reaches by replaying its whole log. */
   static void verify(Path data, int acknowledged) throws IOException {
     Path file = Files.createTempFile("ledger-", ".snapshot");
-    try (OfflineData offline = OfflineData.open(data);
+    try (OfflineData offline = OfflineData.open(data, LongSteps.logged());
         OutputStream out = Files.newOutputStream(file)) {
       SnapshotWriter.write(offline.state(), out);
       KvState state = SnapshotReader.read(file).state();
       Map<String, String> found = new TreeMap<>();
       var all = new io.ratiskv.statemachine.core.map.KeyRange(Bytes.utf8(""), Bytes.utf8(""));
-      try (KeyWalk walk = state.walk(all, false)) {
+      try (KeyWalk walk = state.freeze().walk(all, false)) {
         while (walk.next()) {
           found.put(
               walk.key().toByteString().toStringUtf8(),

@@ -1,6 +1,7 @@
 package io.ratiskv.it.raft;
 
 import io.ratiskv.protocol.v1.LogEntry;
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.service.KvServer;
 import io.ratiskv.service.readindex.ReadIndex;
@@ -186,7 +187,9 @@ final class Nemesis implements Scheduler.Faults, AutoCloseable {
   /** Makes a follower a candidate without a pre-vote, as a leadership transfer does. */
   private void elect(Node node) {
     RaftServer.Division raft = node.running();
-    if (raft == null || !raft.getInfo().isFollower() || !new RatisRaft(raft).isMember()) {
+    if (raft == null
+        || !raft.getInfo().isFollower()
+        || !new RatisRaft(raft, AddressBook.STORED).isMember()) {
       return;
     }
     RaftPeerId leader = raft.getInfo().getLeaderId();
@@ -217,7 +220,7 @@ final class Nemesis implements Scheduler.Faults, AutoCloseable {
   private void append(Node leader, int count) {
     RaftServer.Division division = leader.running();
     if (division != null) {
-      RatisRaft raft = new RatisRaft(division);
+      RatisRaft raft = new RatisRaft(division, AddressBook.STORED);
       LogEntry empty = LogEntry.newBuilder().setFeatureLevel(raft.state().featureLevel()).build();
       for (int i = 0; i < count; i++) {
         var unused = raft.submit(new EntryMessage(empty, EntryListener.NONE));

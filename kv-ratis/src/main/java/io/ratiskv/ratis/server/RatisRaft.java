@@ -72,16 +72,11 @@ public final class RatisRaft implements Raft {
   private final LifecycleTracker lifecycle;
 
   /** Wraps a division that has just started and runs a {@link KvStateMachine}. */
-  RatisRaft(RaftServer.Division division, AddressBook addresses) {
+  public RatisRaft(RaftServer.Division division, AddressBook addresses) {
     this.division = division;
     this.addresses = addresses;
     this.membership = new RaftMembership(division, addresses);
     this.lifecycle = new LifecycleTracker(this);
-  }
-
-  /** Wraps such a division, of a server that always uses the stored addresses. */
-  public RatisRaft(RaftServer.Division division) {
-    this(division, AddressBook.STORED);
   }
 
   /** Returns this server's id. */

@@ -23,7 +23,8 @@ public final class BackupFile {
   private BackupFile() {}
 
   /**
-   * Writes a backup. If it fails, or a signal such as SIGTERM stops the JVM, no file is left.
+   * Writes a backup, and reports the progress. If it fails, or a signal such as SIGTERM stops the
+   * JVM, no file is left.
    *
    * @return a summary of the backup
    * @throws FileAlreadyExistsException if the file exists; it isn't changed
@@ -31,11 +32,6 @@ public final class BackupFile {
    *     intact snapshot
    * @throws IOException thrown by {@code content}, or if the file can't be written
    */
-  public static SnapshotSummary write(Path file, DurableFiles.Content content) throws IOException {
-    return write(file, content, LongSteps.logged());
-  }
-
-  /** Writes a backup like {@link #write(Path, DurableFiles.Content)}, and reports the progress. */
   public static SnapshotSummary write(Path file, DurableFiles.Content content, LongSteps steps)
       throws IOException {
     Path target = file.toAbsolutePath();

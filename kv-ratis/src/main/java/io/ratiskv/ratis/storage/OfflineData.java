@@ -82,15 +82,10 @@ public final class OfflineData implements AutoCloseable {
   }
 
   /**
-   * Opens a data directory.
+   * Opens a data directory, and reports the progress of its checks.
    *
    * @throws DataDirectoryException if it is not a data directory, or a server is using it
    */
-  public static OfflineData open(Path root) throws IOException {
-    return open(root, LongSteps.logged());
-  }
-
-  /** Opens a data directory like {@link #open(Path)}, and reports the progress of its checks. */
   public static OfflineData open(Path root, LongSteps steps) throws IOException {
     return open(root, steps, OfflineData::locate);
   }

@@ -103,15 +103,11 @@ public record RaftLog(
    * meanwhile.
    *
    * @param directory the directory of the segments; it may be absent
+   * @param beforeRepair another check that the log must pass first
    * @return a summary of the log before the repair
    * @throws DataDirectoryException if the log has any other corruption; nothing is changed then
    * @throws IOException if the file system fails; the server must not start then either
    */
-  static RaftLog repair(Path directory) throws IOException {
-    return repair(directory, Committed.UNKNOWN, log -> {});
-  }
-
-  /** Repairs a log like {@link #repair(Path)}, but only if it passes another check first. */
   static RaftLog repair(Path directory, Committed committed, Check beforeRepair)
       throws IOException {
     RaftLog found = read(segments(directory), committed, null, beforeRepair);

@@ -1,5 +1,6 @@
 package io.ratiskv.ratis.server;
 
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.testing.Stubs;
 import java.util.List;
 import java.util.stream.Stream;
@@ -40,7 +41,7 @@ public final class FakeRatis extends Stubs<FakeRatis> {
   }
 
   RatisRaft raft() {
-    return new RatisRaft(division());
+    return new RatisRaft(division(), AddressBook.STORED);
   }
 
   public RaftServer.Division division() {

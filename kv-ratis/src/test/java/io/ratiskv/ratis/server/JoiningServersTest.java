@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.AppliedIndices;
 import io.ratiskv.ratis.server.transport.PeerRpcType;
 import io.ratiskv.testing.Slow;
@@ -132,7 +133,7 @@ class JoiningServersTest {
   @Test
   void aLeaderThatOnlyTheJoiningServerFollowsStepsDown() throws IOException {
     var addition = removeAndAdd(server -> CompletableFuture.completedFuture(OptionalLong.of(-1)));
-    RatisRaft raft = new RatisRaft(servers.division(leader));
+    RatisRaft raft = new RatisRaft(servers.division(leader), AddressBook.STORED);
     RaftHealth health = new RaftHealth(raft, new LeadershipTransfer(raft));
     await().atMost(TIMEOUT).until(raft.membership()::isCatchingUp);
 

@@ -3,6 +3,7 @@ package io.ratiskv.ratis.server;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.server.log.PendingTruncations;
@@ -163,7 +164,7 @@ public final class RaftServers implements AutoCloseable {
           properties, List.of(directory.resolve(peer.toString()).toFile()));
       settings.accept(properties);
       RaftConfig.Port port = new RaftConfig.Port("127.0.0.1", ports.get(i), null);
-      RaftPorts own = new RaftPorts(port, null, new PeerGate());
+      RaftPorts own = new RaftPorts(port, null, new PeerGate(), AddressBook.STORED);
       if (!checked) {
         GrpcConfigKeys.Server.setPort(properties, port.number());
       }

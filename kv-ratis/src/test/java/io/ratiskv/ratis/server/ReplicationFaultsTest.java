@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.v1.LogEntry;
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.RatisInternals;
 import io.ratiskv.ratis.server.log.LogWorkarounds;
@@ -15,6 +16,7 @@ import io.ratiskv.ratis.server.transport.PeerRpcType;
 import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.core.EntryListener;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import io.ratiskv.statemachine.snapshot.StorageConfig;
 import io.ratiskv.testing.Slow;
@@ -205,11 +207,14 @@ class ReplicationFaultsTest extends ScriptedLeader {
             new KvStateMachine(
                 new SnapshotPolicy(SnapshotPolicy.NEVER, SnapshotPolicy.NEVER),
                 StorageConfig.DEFAULT,
+                LongSteps.logged(),
                 (reason, message, cause) -> halts.add(message),
-                new LogWorkarounds()));
+                new LogWorkarounds(),
+                entry -> {},
+                () -> {}));
     failAppenderOfN3(() -> true);
     electN1();
-    RatisRaft leader = new RatisRaft(n1());
+    RatisRaft leader = new RatisRaft(n1(), AddressBook.STORED);
     Files.writeString(leader.logDirectory().resolve("log_0-0"), "not a log segment");
     Object cache = RatisInternals.get(n1().getRaftLog(), "cache");
     Object closed = RatisInternals.get(RatisInternals.get(cache, "closedSegments"), "segments");
@@ -228,7 +233,7 @@ class ReplicationFaultsTest extends ScriptedLeader {
               return !halts.isEmpty() || server(3).getInfo().getLastAppliedIndex() == index;
             });
     assertThat(halts).isEmpty();
-    assertThat(new RatisRaft(server(3)).snapshotIndex()).isEqualTo(index);
+    assertThat(new RatisRaft(server(3), AddressBook.STORED).snapshotIndex()).isEqualTo(index);
   }
 
   @Test

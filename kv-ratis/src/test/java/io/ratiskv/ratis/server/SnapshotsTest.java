@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.LogListener;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.StorageConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -32,9 +35,14 @@ class SnapshotsTest {
   private final KvStateMachine machine =
       new KvStateMachine(
           SnapshotPolicy.DEFAULT,
+          StorageConfig.DEFAULT,
+          LongSteps.logged(),
           (reason, message, cause) -> {
             throw new AssertionError(message, cause);
-          });
+          },
+          new LogListener() {},
+          entry -> {},
+          () -> {});
 
   private final FakeRatis ratis =
       new FakeRatis("n1")

@@ -3,6 +3,7 @@ package io.ratiskv.ratis.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -23,7 +24,8 @@ class UnreachablePeersTest {
       servers.awaitLeader(AT_MOST);
       RaftServer last = servers.running().get(0);
       await().until(() -> servers.division(last).getRaftLog().getFlushIndex() >= 0);
-      UnreachablePeers silent = new UnreachablePeers(new RatisRaft(servers.division(last)));
+      UnreachablePeers silent =
+          new UnreachablePeers(new RatisRaft(servers.division(last), AddressBook.STORED));
       silent.check();
       assertThat(silent.list()).isEmpty();
 

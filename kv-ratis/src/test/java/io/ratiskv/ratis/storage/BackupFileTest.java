@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.runtime.Writeback;
 import io.ratiskv.testing.Slow;
 import java.io.ByteArrayOutputStream;
@@ -43,7 +44,7 @@ class BackupFileTest {
 
   @Test
   void aBackupIsVerifiedAfterItIsWritten() throws IOException {
-    assertThat(BackupFile.write(file, out -> out.write(snapshot)))
+    assertThat(BackupFile.write(file, out -> out.write(snapshot), LongSteps.logged()))
         .isEqualTo(SmallState.view().summary());
     assertThat(file).hasBinaryContent(snapshot);
     assertThat(SnapshotReader.check(file).keys()).isEqualTo(1);
@@ -84,13 +85,14 @@ class BackupFileTest {
         out -> {
           Files.delete(empty.resolve(empty.toFile().list()[0]));
           out.write(new byte[(int) Writeback.STEP_BYTES]);
-        });
+        },
+        LongSteps.logged());
   }
 
   @Test
   void anExistingFileIsNotOverwritten() throws IOException {
     Files.writeString(file, "the backup of last week");
-    assertThatThrownBy(() -> BackupFile.write(file, out -> out.write(snapshot)))
+    assertThatThrownBy(() -> BackupFile.write(file, out -> out.write(snapshot), LongSteps.logged()))
         .isInstanceOf(FileAlreadyExistsException.class)
         .hasMessageContaining("not overwritten");
     assertThat(file).hasContent("the backup of last week");
@@ -104,7 +106,8 @@ class BackupFileTest {
                     out -> {
                       out.write(snapshot);
                       Files.writeString(raced, "another's");
-                    }))
+                    },
+                    LongSteps.logged()))
         .isInstanceOf(FileAlreadyExistsException.class);
     assertThat(raced).hasContent("another's");
     assertThat(directory.toFile().list()).containsExactlyInAnyOrder("backup", "raced");
@@ -121,10 +124,10 @@ class BackupFileTest {
   void aCorruptBackupLeavesNoFile() {
     byte[] flipped = snapshot.clone();
     flipped[snapshot.length / 2] ^= 0x10;
-    assertThatThrownBy(() -> BackupFile.write(file, out -> out.write(flipped)))
+    assertThatThrownBy(() -> BackupFile.write(file, out -> out.write(flipped), LongSteps.logged()))
         .isInstanceOf(CorruptSnapshotException.class);
     byte[] cut = Arrays.copyOf(snapshot, snapshot.length - 7);
-    assertThatThrownBy(() -> BackupFile.write(file, out -> out.write(cut)))
+    assertThatThrownBy(() -> BackupFile.write(file, out -> out.write(cut), LongSteps.logged()))
         .isInstanceOf(CorruptSnapshotException.class)
         .hasMessageContaining("the end of the file");
     assertThat(directory).isEmptyDirectory();
@@ -139,7 +142,8 @@ class BackupFileTest {
                     out -> {
                       out.write(snapshot, 0, 100);
                       throw new IOException("No space left on device");
-                    }))
+                    },
+                    LongSteps.logged()))
         .hasMessage("No space left on device");
     assertThat(directory).isEmptyDirectory();
   }
@@ -163,7 +167,7 @@ class BackupFileTest {
 
   /** Starts a backup that never completes. */
   public static void main(String[] arguments) throws IOException {
-    BackupFile.write(Path.of(arguments[0]), out -> System.in.transferTo(out));
+    BackupFile.write(Path.of(arguments[0]), out -> System.in.transferTo(out), LongSteps.logged());
   }
 
   @Test

@@ -65,7 +65,7 @@ class KilledWriterTest {
         }
       }
 
-      RaftLog log = RaftLog.repair(directory);
+      RaftLog log = RaftLog.repair(directory, RaftLog.Committed.UNKNOWN, unchanged -> {});
 
       assertThat(log.lastIndex()).as("seed %d", seed).isGreaterThanOrEqualTo(flushed);
       List<LogEntryProto> entries = RatisSegment.read(file);

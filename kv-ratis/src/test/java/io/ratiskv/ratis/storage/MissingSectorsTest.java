@@ -134,7 +134,7 @@ class MissingSectorsTest {
   void aStartRemovesTheWholeTornWriteAndAnOfflineCheckAgrees() throws IOException {
     write(1, 100, 2000, 100, 100);
     Files.write(file, withoutSectorOf(1));
-    try (OfflineData offline = OfflineData.open(directory)) {
+    try (OfflineData offline = OfflineData.open(directory, LongSteps.logged())) {
       assertThat(offline.contents().lastIndex()).isEqualTo(FIRST);
     }
 
@@ -301,7 +301,8 @@ class MissingSectorsTest {
   private void writeSnapshot(long index) throws IOException {
     BackupFile.write(
         raft.snapshots().resolve(SnapshotFile.name(SmallState.TERM, index)),
-        out -> SnapshotWriter.write(KvState.empty().view(SmallState.TERM, index), out));
+        out -> SnapshotWriter.write(KvState.empty().view(SmallState.TERM, index), out),
+        LongSteps.logged());
   }
 
   /** Returns how many entries a start accepts. A salvage must end with the same entry. */
@@ -326,7 +327,7 @@ class MissingSectorsTest {
     assertThatThrownBy(this::start)
         .isInstanceOf(DataDirectoryException.class)
         .hasMessageContainingAll(file.toString(), "rejoin", "backup", "--drop-damaged");
-    try (OfflineData offline = OfflineData.open(directory)) {
+    try (OfflineData offline = OfflineData.open(directory, LongSteps.logged())) {
       assertThatThrownBy(offline::contents).isInstanceOf(DataDirectoryException.class);
     }
     assertThat(file).hasBinaryContent(content);

@@ -9,6 +9,7 @@ import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.SnapshotView;
 import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.DamagedSnapshotsException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -60,13 +61,13 @@ class OfflineDataTest {
   }
 
   private OfflineData open() throws IOException {
-    return OfflineData.open(n1);
+    return OfflineData.open(n1, LongSteps.logged());
   }
 
   @Test
   void aNewClusterHasTheDataInANewEpoch() throws IOException {
     for (String id : List.of("n1", "n2")) {
-      try (OfflineData directory = OfflineData.open(into.resolve(id))) {
+      try (OfflineData directory = OfflineData.open(into.resolve(id), LongSteps.logged())) {
         assertThat(directory.incarnation().server()).isEqualTo(new ServerIdentity("orders", id));
         assertThat(directory.incarnation().epoch()).isEqualTo(epoch).isNotZero();
         assertThat(directory.incarnation().initialMembers()).containsOnlyKeys("n1", "n2");
@@ -121,7 +122,7 @@ class OfflineDataTest {
     Files.createDirectories(snapshot().getParent());
     Files.createDirectories(current());
     new Incarnation(N1, "0".repeat(32), Incarnation.Status.JOINED, Map.of(), true, 0).write(n1);
-    BackupFile.write(snapshot(), out -> SnapshotWriter.write(plain, out));
+    BackupFile.write(snapshot(), out -> SnapshotWriter.write(plain, out), LongSteps.logged());
     log(2, 9);
     SnapshotView state;
     try (OfflineData directory = open()) {
@@ -212,7 +213,8 @@ class OfflineDataTest {
   @Test
   void aSnapshotOfAnotherEpochIsDetected() throws IOException {
     Files.delete(snapshot());
-    BackupFile.write(snapshot(), out -> SnapshotWriter.write(SmallState.view(), out));
+    BackupFile.write(
+        snapshot(), out -> SnapshotWriter.write(SmallState.view(), out), LongSteps.logged());
     try (OfflineData directory = open()) {
       assertThatThrownBy(directory::contents)
           .isInstanceOf(DataDirectoryException.class)
@@ -276,9 +278,9 @@ class OfflineDataTest {
 
   @Test
   void aDirectoryWithoutAnIdentityFileIsRejected() {
-    assertThatThrownBy(() -> OfflineData.open(temporary))
+    assertThatThrownBy(() -> OfflineData.open(temporary, LongSteps.logged()))
         .hasMessageContaining("no identity.properties");
-    assertThatThrownBy(() -> OfflineData.open(temporary.resolve("none")))
+    assertThatThrownBy(() -> OfflineData.open(temporary.resolve("none"), LongSteps.logged()))
         .hasMessageContaining("no directory");
   }
 }

@@ -51,7 +51,10 @@ class RaftLogTest {
 
   @Test
   void aMissingLogIsEmpty() throws IOException {
-    assertThat(RaftLog.repair(directory.resolve("current"))).isEqualTo(clean(0, -1, -1));
+    assertThat(
+            RaftLog.repair(
+                directory.resolve("current"), RaftLog.Committed.UNKNOWN, unchanged -> {}))
+        .isEqualTo(clean(0, -1, -1));
     assertThat(directory.resolve("current")).doesNotExist();
   }
 
@@ -270,7 +273,7 @@ class RaftLogTest {
   }
 
   private RaftLog repair() throws IOException {
-    return RaftLog.repair(directory);
+    return RaftLog.repair(directory, RaftLog.Committed.UNKNOWN, unchanged -> {});
   }
 
   private void assertCorrupt() {

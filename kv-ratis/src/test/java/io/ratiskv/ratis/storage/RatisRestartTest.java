@@ -100,7 +100,7 @@ class RatisRestartTest {
     // After the repair, Ratis starts and accepts writes.
     Recorder recorder = new Recorder();
     try (DataDirectory directory = DataDirectory.open(crashed, S1)) {
-      RaftLog log = RaftLog.repair(current);
+      RaftLog log = RaftLog.repair(current, RaftLog.Committed.UNKNOWN, unchanged -> {});
       assertThat(log.lastIndex()).isEqualTo(next - 1);
       assertThat(log.tornBytes()).isPositive();
       try (RaftServer server = start(directory, recorder)) {
@@ -113,7 +113,7 @@ class RatisRestartTest {
         .endsWith("write " + (WRITES - 1), "after the crash");
 
     // The log is still intact after the restart and a clean shutdown.
-    RaftLog log = RaftLog.repair(current);
+    RaftLog log = RaftLog.repair(current, RaftLog.Committed.UNKNOWN, unchanged -> {});
     assertThat(log.tornBytes()).isZero();
     assertThat(log.lastIndex()).isGreaterThan(next);
   }

@@ -216,7 +216,8 @@ class SalvageTest {
   private SnapshotView stateAt(long index) throws IOException {
     Path copy = directory.resolve("start");
     if (!Files.exists(copy)) {
-      BackupFile.write(copy, out -> SnapshotWriter.write(SmallState.view(), out));
+      BackupFile.write(
+          copy, out -> SnapshotWriter.write(SmallState.view(), out), LongSteps.logged());
     }
     Replay replay = new Replay(raft, SnapshotReader.read(copy));
     for (LogEntryProto entry : SmallState.log(3, index)) {
@@ -227,7 +228,7 @@ class SalvageTest {
 
   private Path writeSnapshot(SnapshotView state) throws IOException {
     Path file = raft.snapshots().resolve(SnapshotFile.name(SmallState.TERM, state.index()));
-    BackupFile.write(file, out -> SnapshotWriter.write(state, out));
+    BackupFile.write(file, out -> SnapshotWriter.write(state, out), LongSteps.logged());
     return file;
   }
 

@@ -68,7 +68,7 @@ class TornEntryTest {
     byte[] content = image(padded);
     Files.write(file, content);
 
-    RaftLog found = RaftLog.repair(directory);
+    RaftLog found = RaftLog.repair(directory, RaftLog.Committed.UNKNOWN, unchanged -> {});
 
     assertThat(found).isEqualTo(new RaftLog(1, 1000, 1006, 3, 0));
     assertThat(file).hasBinaryContent(content);
@@ -190,7 +190,8 @@ class TornEntryTest {
     searchChecksum(checksum -> (checksum & mask) == 0);
     byte[] original = segment.padded();
     Files.write(file, original);
-    assertThat(RaftLog.repair(directory).tornBytes()).isZero();
+    assertThat(RaftLog.repair(directory, RaftLog.Committed.UNKNOWN, unchanged -> {}).tornBytes())
+        .isZero();
     assertThat(RatisSegment.read(file)).isEqualTo(segment.entries());
 
     // Corrupt content is not mistaken for a torn write: the non-zero checksum bytes reveal it.
@@ -382,7 +383,7 @@ class TornEntryTest {
       written--;
     }
 
-    RaftLog found = RaftLog.repair(directory);
+    RaftLog found = RaftLog.repair(directory, RaftLog.Committed.UNKNOWN, unchanged -> {});
 
     assertThat(found.entries()).as(what).isEqualTo(kept);
     assertThat(found.tornBytes()).as(what).isEqualTo(Math.max(0, written - offset));
@@ -397,7 +398,9 @@ class TornEntryTest {
 
   private void assertRejected(byte[] content, String what, int offset) throws IOException {
     Files.write(file, content);
-    assertThat(catchThrowable(() -> RaftLog.repair(directory)))
+    assertThat(
+            catchThrowable(
+                () -> RaftLog.repair(directory, RaftLog.Committed.UNKNOWN, unchanged -> {})))
         .as(what)
         .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining(file + ", offset " + offset + ": expected ")
@@ -409,7 +412,7 @@ class TornEntryTest {
   private void assertKeeps(int whole, byte[] content, String what) throws IOException {
     Files.write(file, content);
     try {
-      RaftLog.repair(directory);
+      RaftLog.repair(directory, RaftLog.Committed.UNKNOWN, unchanged -> {});
     } catch (DataDirectoryException e) {
       assertThat(file).as(what).hasBinaryContent(content);
       return;

@@ -40,19 +40,6 @@ final class Authorizer {
   private final Quotas.@Nullable Use use;
 
   /** Counts the call against the principal's stream limit until {@link #end} is called. */
-  Authorizer(Principal principal, Supplier<AccessRules> rules, Raft raft, Quotas quotas) {
-    this(principal, rules, raft, quotas, Quotas.Kind.ORDINARY);
-  }
-
-  Authorizer(
-      Principal principal,
-      Supplier<AccessRules> rules,
-      Raft raft,
-      Quotas quotas,
-      Quotas.Kind kind) {
-    this(principal, rules, raft, quotas, kind, Client.UNLISTED);
-  }
-
   Authorizer(
       Principal principal,
       Supplier<AccessRules> rules,

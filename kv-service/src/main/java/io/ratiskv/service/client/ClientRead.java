@@ -38,22 +38,6 @@ record ClientRead(
       Read read,
       boolean isStale,
       Set<Integer> denied,
-      LongSupplier clusterMillis) {
-    this(
-        stream,
-        read,
-        isStale,
-        denied,
-        new ContendedKeys(System::nanoTime),
-        clusterMillis,
-        Client.UNLISTED);
-  }
-
-  ClientRead(
-      ClientStream stream,
-      Read read,
-      boolean isStale,
-      Set<Integer> denied,
       ContendedKeys contendedKeys,
       LongSupplier clusterMillis,
       Client sender) {

@@ -12,7 +12,6 @@ import io.ratiskv.service.client.RequestMetrics.Outcome;
 import io.ratiskv.service.commit.DataLimit;
 import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.service.commit.Request;
-import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.statemachine.core.Reply;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -39,19 +38,6 @@ record ClientWrite(
     int bytes,
     long arrivedNanos)
     implements Request.Write {
-  ClientWrite(ClientStream stream, Command command, int steps, BooleanSupplier isDiskFull) {
-    this(
-        stream,
-        command,
-        steps,
-        0,
-        isDiskFull,
-        () -> "",
-        Client.NO_OBSERVER,
-        command.getSerializedSize(),
-        System.nanoTime());
-  }
-
   ClientWrite(
       ClientStream stream,
       Command command,

@@ -31,24 +31,6 @@ public final class KvGrpcService extends KvGrpc.KvImplBase {
   private final Callers callers;
   private final ContendedKeys contendedKeys = new ContendedKeys(System::nanoTime);
 
-  /** Creates a service that reports the epoch of its state. */
-  KvGrpcService(
-      ServerIdentity identity,
-      Committer committer,
-      OpenSessions sessions,
-      Scans scans,
-      Watches watches,
-      @Nullable Security security) {
-    this(
-        identity,
-        () -> committer.raft().state().clusterEpoch(),
-        committer,
-        sessions,
-        scans,
-        watches,
-        security);
-  }
-
   /**
    * Creates the service of one port. If {@code security} is null, no access rules apply.
    *

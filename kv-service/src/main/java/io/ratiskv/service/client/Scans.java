@@ -253,15 +253,6 @@ public final class Scans extends RangeCalls<Scans.Scan> {
     /** The delay that scans still owe; negative if they have credit from idle time. */
     private long owedNanos = -MAX_CREDIT_NANOS;
 
-    /**
-     * Creates the throttle of one server.
-     *
-     * @param load supplies the CPU load since its last call, from 0 to 1; negative if unknown
-     */
-    Pace(int processors, DoubleSupplier load, LongSupplier clock) {
-      this(1, processors, load, clock);
-    }
-
     /** Returns a throttle that allows {@code shares} times the usual work. */
     static Pace ofThisMachine(int shares) {
       return new Pace(
@@ -271,7 +262,12 @@ public final class Scans extends RangeCalls<Scans.Scan> {
           System::nanoTime);
     }
 
-    private Pace(int shares, int processors, DoubleSupplier load, LongSupplier clock) {
+    /**
+     * Creates the throttle of one server.
+     *
+     * @param load supplies the CPU load since its last call, from 0 to 1; negative if unknown
+     */
+    Pace(int shares, int processors, DoubleSupplier load, LongSupplier clock) {
       this.shares = shares;
       this.processors = processors;
       this.load = load;

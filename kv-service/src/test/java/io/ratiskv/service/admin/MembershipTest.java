@@ -374,6 +374,10 @@ class MembershipTest {
                   throw failure;
                 })
             .raft();
-    return new Membership(ratis, new ReplicatedParameters(committer));
+    return new Membership(
+        ratis,
+        new ReplicatedParameters(committer),
+        server -> CompletableFuture.completedFuture(OptionalLong.empty()),
+        server -> CompletableFuture.completedFuture(0));
   }
 }

@@ -17,6 +17,7 @@ import io.ratiskv.protocol.v1.Transaction;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
+import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.service.security.AccessRules;
 import io.ratiskv.service.security.ClientLimits;
@@ -64,13 +65,17 @@ class AccessTest {
     KvGrpcService service =
         new KvGrpcService(
             new ServerIdentity("c", "n1"),
+            () -> committer.raft().state().clusterEpoch(),
             committer,
             new OpenSessions(committer, metrics, 100, System::nanoTime),
             ScanTest.scans(committer, 1),
             WatchTest.watches(committer, 1),
             null);
     StreamObserver<ClientMessage> handler =
-        service.connect(new Authorizer(client, () -> access, raft, quotas), call);
+        service.connect(
+            new Authorizer(
+                client, () -> access, raft, quotas, Quotas.Kind.ORDINARY, Client.UNLISTED),
+            call);
     handler.onNext(ClientMessage.newBuilder().setHello(hello).build());
     return handler;
   }

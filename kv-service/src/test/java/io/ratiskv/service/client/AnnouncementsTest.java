@@ -10,6 +10,7 @@ import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
+import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.service.security.AccessRules;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Principal;
@@ -27,6 +28,7 @@ class AnnouncementsTest {
   private final KvGrpcService service =
       new KvGrpcService(
           new ServerIdentity("c", "n1"),
+          () -> committer.raft().state().clusterEpoch(),
           committer,
           new OpenSessions(
               committer, new RequestMetrics(new PrometheusRegistry()), 1, System::nanoTime),
@@ -64,7 +66,15 @@ class AnnouncementsTest {
 
   private StreamObserver<ClientMessage> greet(FakeCall<ServerMessage> call, boolean subscribes) {
     StreamObserver<ClientMessage> requests =
-        service.connect(new Authorizer(ALICE, () -> AccessRules.OPEN, raft, oneStream), call);
+        service.connect(
+            new Authorizer(
+                ALICE,
+                () -> AccessRules.OPEN,
+                raft,
+                oneStream,
+                Quotas.Kind.ORDINARY,
+                Client.UNLISTED),
+            call);
     Hello.Builder hello =
         Hello.newBuilder().setProtocolVersion(1).setWantsAnnouncements(subscribes);
     requests.onNext(ClientMessage.newBuilder().setHello(hello).build());

@@ -7,6 +7,7 @@ import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
 import io.ratiskv.service.commit.FakeRaft;
+import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.service.security.AccessRules;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Principal;
@@ -27,7 +28,14 @@ class BatchRateTest {
 
   private BatchRate stream() {
     Principal acme = new Principal(Role.CLIENT, "acme");
-    return new BatchRate(new Authorizer(acme, () -> AccessRules.OPEN, new FakeRaft(), quotas));
+    return new BatchRate(
+        new Authorizer(
+            acme,
+            () -> AccessRules.OPEN,
+            new FakeRaft(),
+            quotas,
+            Quotas.Kind.ORDINARY,
+            Client.UNLISTED));
   }
 
   private static boolean admits(BatchRate rate, long sequence, List<Operation> operations) {

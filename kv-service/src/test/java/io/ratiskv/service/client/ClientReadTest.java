@@ -19,7 +19,6 @@ import io.ratiskv.statemachine.core.decode.ReplayRules;
 import java.lang.ref.WeakReference;
 import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
@@ -49,7 +48,7 @@ class ClientReadTest {
             .addKeys(ByteString.copyFromUtf8("stays"))
             .build();
     FakeClient client = new FakeClient();
-    new ClientRead(client.stream(), read, false, Set.of(), () -> now).serve(state);
+    FakeClient.read(client.stream(), read, false, () -> now).serve(state);
     return client.sent().get(0).getRead().getResultsList().stream()
         .map(ReadResult::getExpiresAfterMillis)
         .toList();
@@ -108,7 +107,7 @@ class ClientReadTest {
     Read read = Read.newBuilder().addKeys(ByteString.copyFromUtf8("short")).build();
     FakeClient client = new FakeClient();
 
-    new ClientRead(client.stream(), read, true, Set.of(), () -> 0).serve(state);
+    FakeClient.read(client.stream(), read, true, () -> 0).serve(state);
 
     assertThat(client.sent().get(0).getRead().getResultsList())
         .containsExactly(ReadResult.newBuilder().setFound(true).setVersion(1).build());

@@ -77,7 +77,7 @@ class DiskReadTest {
     for (int id = 0; id < 8; id++) {
       ByteString key = ByteString.copyFromUtf8("a");
       Read read = Read.newBuilder().setId(id).addAllKeys(Collections.nCopies(20, key)).build();
-      new ClientRead(stream, read, false, Set.of(), () -> 0).serve(state);
+      FakeClient.read(stream, read, false, () -> 0).serve(state);
     }
 
     await().until(() -> call.sent().size() == 160 && references.get() == 0);
@@ -144,7 +144,7 @@ class DiskReadTest {
         Read.newBuilder()
             .addAllKeys(Stream.of(keys).map(ByteString::copyFromUtf8).toList())
             .build();
-    new ClientRead(stream, read, false, Set.of(), () -> 0).serve(state);
+    FakeClient.read(stream, read, false, () -> 0).serve(state);
   }
 
   private void put(String key, String value) {

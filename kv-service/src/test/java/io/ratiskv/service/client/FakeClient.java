@@ -9,9 +9,11 @@ import io.ratiskv.protocol.v1.Operations;
 import io.ratiskv.protocol.v1.Read;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.service.commit.Request;
+import io.ratiskv.service.diagnostics.Client;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongSupplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -83,7 +85,7 @@ public final class FakeClient {
 
   private Request.Write write(Command.Builder command) {
     Command built = command.build();
-    return new ClientWrite(stream, built, 0, () -> false);
+    return write(stream, built);
   }
 
   public Request read(long id, String key) {
@@ -91,6 +93,33 @@ public final class FakeClient {
   }
 
   public Request.ReadOnly read(Read read) {
-    return new ClientRead(stream, read, false, Set.of(), () -> 0);
+    return read(stream, read, false, () -> 0);
+  }
+
+  /** Returns a read that no access rule restricts. */
+  static ClientRead read(
+      ClientStream stream, Read read, boolean isStale, LongSupplier clusterMillis) {
+    return new ClientRead(
+        stream,
+        read,
+        isStale,
+        Set.of(),
+        new ContendedKeys(System::nanoTime),
+        clusterMillis,
+        Client.UNLISTED);
+  }
+
+  /** Returns a write to a server whose disk is not full. */
+  static ClientWrite write(ClientStream stream, Command command) {
+    return new ClientWrite(
+        stream,
+        command,
+        0,
+        0,
+        () -> false,
+        () -> "",
+        Client.NO_OBSERVER,
+        command.getSerializedSize(),
+        System.nanoTime());
   }
 }

@@ -49,7 +49,7 @@ class FleetSessionsTest {
       byte[] bytes = ByteBuffer.allocate(Limits.NONCE_BYTES).putInt(nonce++).array();
       OpenSession.Builder open = OpenSession.newBuilder().setNonce(ByteString.copyFrom(bytes));
       Command command = Command.newBuilder().setPrincipal(principal).setOpen(open).build();
-      assertThat(committer.offer(new ClientWrite(replies, command, 0, () -> false))).isNull();
+      assertThat(committer.offer(FakeClient.write(replies, command))).isNull();
     }
     applyAll();
   }

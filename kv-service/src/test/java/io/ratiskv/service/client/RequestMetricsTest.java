@@ -68,10 +68,7 @@ class RequestMetricsTest {
   }
 
   private ClientWrite batch() {
-    return new ClientWrite(
-        stream,
-        Command.newBuilder().setBatch(Batch.newBuilder().setSession(1)).build(),
-        0,
-        () -> false);
+    return FakeClient.write(
+        stream, Command.newBuilder().setBatch(Batch.newBuilder().setSession(1)).build());
   }
 }

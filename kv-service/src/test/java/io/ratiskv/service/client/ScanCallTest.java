@@ -71,6 +71,7 @@ class ScanCallTest {
     KvGrpcService service =
         new KvGrpcService(
             new ServerIdentity("c", "n1"),
+            () -> committer.raft().state().clusterEpoch(),
             committer,
             new OpenSessions(
                 committer, new RequestMetrics(new PrometheusRegistry()), 1, System::nanoTime),

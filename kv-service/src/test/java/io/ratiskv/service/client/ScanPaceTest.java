@@ -11,7 +11,7 @@ class ScanPaceTest {
   private long now = Long.MAX_VALUE - PAGE;
   private long writes;
   private double load = 0.8;
-  private final Scans.Pace pace = new Scans.Pace(4, () -> load, () -> now);
+  private final Scans.Pace pace = new Scans.Pace(1, 4, () -> load, () -> now);
 
   /** Produces pages for one second, as fast as the throttle allows, and returns their number. */
   private int pagesInASecond(int writesForEach) {

@@ -16,6 +16,7 @@ import io.ratiskv.protocol.v1.Transaction;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
+import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.service.security.AccessRules;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Principal;
@@ -55,7 +56,13 @@ class ScanTest {
 
   private static Authorizer authorizer(ClientLimits limits, String rule) {
     AccessRules rules = AccessRules.parse(List.of(rule));
-    return new Authorizer(BILLING, () -> rules, new FakeRaft(), new Quotas(limits, () -> 0));
+    return new Authorizer(
+        BILLING,
+        () -> rules,
+        new FakeRaft(),
+        new Quotas(limits, () -> 0),
+        Quotas.Kind.ORDINARY,
+        Client.UNLISTED);
   }
 
   @BeforeEach
@@ -159,7 +166,10 @@ class ScanTest {
           rules.set(AccessRules.parse(List.of("client/billing read " + prefix)));
         });
 
-    scans.begin(range("b/", "b0").build(), new Authorizer(BILLING, rules::get, raft, quotas), call);
+    scans.begin(
+        range("b/", "b0").build(),
+        new Authorizer(BILLING, rules::get, raft, quotas, Quotas.Kind.ORDINARY, Client.UNLISTED),
+        call);
     raft.nextLeadershipCheck().accept(0);
 
     assertThat(keys(completed(call))).containsExactly("b/1", "b/2");
@@ -389,7 +399,8 @@ class ScanTest {
 
     scans.begin(
         ScanRequest.getDefaultInstance(),
-        new Authorizer(other, () -> AccessRules.OPEN, raft, quotas),
+        new Authorizer(
+            other, () -> AccessRules.OPEN, raft, quotas, Quotas.Kind.ORDINARY, Client.UNLISTED),
         call);
     raft.nextLeadershipCheck().accept(0);
 

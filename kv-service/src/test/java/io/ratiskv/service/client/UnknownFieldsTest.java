@@ -25,6 +25,7 @@ class UnknownFieldsTest {
   private final KvGrpcService service =
       new KvGrpcService(
           new ServerIdentity("c", "n1"),
+          () -> committer.raft().state().clusterEpoch(),
           committer,
           new OpenSessions(
               committer, new RequestMetrics(new PrometheusRegistry()), 100, System::nanoTime),

@@ -10,6 +10,7 @@ import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
+import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.service.security.AccessRules;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Principal;
@@ -69,7 +70,7 @@ class ViewsTest {
   }
 
   private Authorizer access(Quotas.Kind kind) {
-    return new Authorizer(caller, () -> rules, raft, quotas, kind);
+    return new Authorizer(caller, () -> rules, raft, quotas, kind, Client.UNLISTED);
   }
 
   private FakeCall<ScanReply> request(long timeoutMillis) {

@@ -19,6 +19,7 @@ import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
 import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.service.security.AccessRules;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Principal;
@@ -109,8 +110,7 @@ class WatchTest {
                     .build()
                     .toByteString());
     committer.offer(
-        new ClientWrite(
-            client.stream(), Command.newBuilder().setBatch(batch).build(), 0, () -> false));
+        FakeClient.write(client.stream(), Command.newBuilder().setBatch(batch).build()));
     raft.apply(raft.next());
   }
 
@@ -128,7 +128,10 @@ class WatchTest {
 
   private void begin(WatchRequest.Builder request, FakeCall<WatchReply> call) {
     Quotas quotas = new Quotas(ClientLimits.DEFAULT, () -> 0);
-    watches.begin(request.build(), new Authorizer(BILLING, () -> rules, raft, quotas), call);
+    watches.begin(
+        request.build(),
+        new Authorizer(BILLING, () -> rules, raft, quotas, Quotas.Kind.ORDINARY, Client.UNLISTED),
+        call);
   }
 
   /** Starts a watch, and waits until it has caught up. */
@@ -393,7 +396,11 @@ class WatchTest {
       throws InterruptedException {
     Quotas quotas = new Quotas(ClientLimits.DEFAULT, () -> 0);
     WatchRequests requests =
-        new WatchRequests(watches, new Authorizer(BILLING, () -> rules, raft, quotas), call);
+        new WatchRequests(
+            watches,
+            new Authorizer(
+                BILLING, () -> rules, raft, quotas, Quotas.Kind.ORDINARY, Client.UNLISTED),
+            call);
     requests.onNext(changesAfter(3).setCreditBytes(credit).build());
     raft.nextLeadershipCheck().accept(0);
     await().until(() -> isCurrent(call));
@@ -438,7 +445,10 @@ class WatchTest {
   private void announce(WatchRequest.Builder request) throws Exception {
     Quotas quotas = new Quotas(ClientLimits.DEFAULT, () -> 0);
     new ExpectedWatches(watches)
-        .announce(List.of(request.build()), new Authorizer(BILLING, () -> rules, raft, quotas));
+        .announce(
+            List.of(request.build()),
+            new Authorizer(
+                BILLING, () -> rules, raft, quotas, Quotas.Kind.ORDINARY, Client.UNLISTED));
     awaitDispatch();
   }
 

@@ -9,6 +9,7 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.service.client.FakeClient;
 import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.service.security.ClientLimits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -272,6 +273,7 @@ class CommitterReadsTest {
     Committer failing =
         new Committer(
             ServiceLimits.DEFAULT,
+            FleetLimits.of(ClientLimits.DEFAULT),
             raft,
             done -> {
               throw new IllegalStateException("no address");

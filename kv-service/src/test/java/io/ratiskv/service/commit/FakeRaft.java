@@ -8,11 +8,15 @@ import io.ratiskv.ratis.Lifecycle;
 import io.ratiskv.ratis.Raft;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.LogListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.runtime.Fatal;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.StorageConfig;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
@@ -64,9 +68,14 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
   private final KvStateMachine machine =
       new KvStateMachine(
           SnapshotPolicy.DEFAULT,
+          StorageConfig.DEFAULT,
+          LongSteps.logged(),
           (reason, message, cause) -> {
             throw new AssertionError(message, cause);
-          });
+          },
+          new LogListener() {},
+          entry -> {},
+          () -> {});
   private volatile KvState state = KvState.empty();
   private final BlockingQueue<Submitted> submitted = new LinkedBlockingQueue<>();
   private final BlockingQueue<LongConsumer> leadershipChecks = new LinkedBlockingQueue<>();
@@ -92,7 +101,8 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
   /** Creates a committer with the given limits and clock, without starting it. */
   Committer committer(ServiceLimits limits, LongSupplier nanos) {
     clock = nanos;
-    return new Committer(limits, this, this, new PrometheusRegistry(), nanos);
+    return new Committer(
+        limits, FleetLimits.of(ClientLimits.DEFAULT), this, this, new PrometheusRegistry(), nanos);
   }
 
   /** Replaces the state, as installing a snapshot does. */

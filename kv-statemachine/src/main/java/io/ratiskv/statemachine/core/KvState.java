@@ -14,17 +14,13 @@ import io.ratiskv.statemachine.core.decode.ReplayRules;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.Expiry;
 import io.ratiskv.statemachine.core.map.FrozenValues;
-import io.ratiskv.statemachine.core.map.KeyRange;
-import io.ratiskv.statemachine.core.map.KeyWalk;
 import io.ratiskv.statemachine.core.map.Lookup;
 import io.ratiskv.statemachine.core.map.Value;
 import io.ratiskv.statemachine.core.watch.ChangeHistory;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
@@ -348,15 +344,9 @@ public final class KvState {
   }
 
   /**
-   * Starts iterating over a point-in-time view of a range. Any thread may use the iterator while
-   * entries continue to be applied. As long as it is referenced, it retains the values that have
-   * since been replaced. The caller must close it.
+   * Returns a point-in-time view. Any thread may use it while entries continue to be applied. As
+   * long as it is referenced, it retains the values that have since been replaced.
    */
-  public KeyWalk walk(KeyRange range, boolean descending) {
-    return store.freeze().walk(range, descending);
-  }
-
-  /** Returns a point-in-time view, for several walks like {@link #walk}. */
   public FrozenValues freeze() {
     return store.freeze();
   }
@@ -382,13 +372,6 @@ public final class KvState {
   /** Returns the open sessions, as a view that follows later entries. */
   public Collection<Session> openSessions() {
     return Collections.unmodifiableCollection(sessions.all().values());
-  }
-
-  /** Returns the index of the last log entry that used a session, by session id. */
-  public Map<Long, Long> sessionLastIndices() {
-    Map<Long, Long> indices = new HashMap<>();
-    sessions.all().forEach((id, session) -> indices.put(id, session.lastIndex()));
-    return indices;
   }
 
   /** Returns how many sessions expired since this object was created. */

@@ -54,10 +54,6 @@ public record DatabaseDirectory(Path group, LongSteps steps) {
   /** The cache of a database that is read or written once, in order. */
   private static final long SEQUENTIAL_CACHE_BYTES = 32 << 20;
 
-  public DatabaseDirectory(Path group) {
-    this(group, LongSteps.logged());
-  }
-
   public Path path() {
     return group.resolve("db");
   }

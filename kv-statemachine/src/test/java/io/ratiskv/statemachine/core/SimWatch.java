@@ -1,5 +1,7 @@
 package io.ratiskv.statemachine.core;
 
+import static java.util.stream.Collectors.toMap;
+
 import io.ratiskv.protocol.v1.ExpireSession;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -42,7 +44,8 @@ final class SimWatch {
     leaps += run.oneIn(20) ? 3_600_000 : 0;
     long now = run.millis() * rate + leaps;
     KvState state = replica.state();
-    Map<Long, Long> sessions = state.sessionLastIndices();
+    Map<Long, Long> sessions =
+        state.openSessions().stream().collect(toMap(Session::id, Session::lastIndex));
     lastUses.keySet().retainAll(sessions.keySet());
     List<ExpireSession> expired = new ArrayList<>();
     sessions.forEach(

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.cli.Run;
 import io.ratiskv.ratis.storage.OfflineData;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.math.BigInteger;
@@ -390,7 +391,7 @@ class PointsTest {
             "restore", "--before=2", "--engine=" + engine, "--into=" + into, "--servers=a=h:1/h:2");
 
     assertThat(run.out()).as(run.err()).contains("stopped at version 1 (", "begins its epoch");
-    try (OfflineData data = OfflineData.open(into.resolve("a"))) {
+    try (OfflineData data = OfflineData.open(into.resolve("a"), LongSteps.logged())) {
       assertThat(data.state().summary().keys()).isEqualTo(1);
     }
     assertThat(scratch.toFile().list()).containsExactly("new");

@@ -130,7 +130,13 @@ class DiskSnapshotsTest {
     StorageConfig disk = new StorageConfig(StorageConfig.Engine.ROCKSDB, 1 << 20);
     KvStateMachine machine =
         new KvStateMachine(
-            SnapshotPolicy.DEFAULT, disk, (reason, message, cause) -> halts.add(reason), log);
+            SnapshotPolicy.DEFAULT,
+            disk,
+            LongSteps.logged(),
+            (reason, message, cause) -> halts.add(reason),
+            log,
+            entry -> {},
+            () -> {});
     snapshots = (DiskSnapshots) machine.getStateMachineStorage();
     snapshots.init(storage());
     LogEntryProto entry =
@@ -175,8 +181,11 @@ class DiskSnapshotsTest {
         new KvStateMachine(
             new SnapshotPolicy(SEAL_BYTES, SnapshotPolicy.NEVER),
             new StorageConfig(StorageConfig.Engine.ROCKSDB, 64 << 20),
+            LongSteps.logged(),
             (reason, message, cause) -> halts.add(reason),
-            LogListener.NONE);
+            new LogListener() {},
+            entry -> {},
+            () -> {});
     RaftServer server =
         (RaftServer)
             Proxy.newProxyInstance(

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.core.disk.DiskState;
 import io.ratiskv.statemachine.core.map.Bytes;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -39,7 +40,7 @@ class FailedCompactionTest {
   @BeforeEach
   void mount() throws Exception {
     assumeTrue(run("mount", "-t", "tmpfs", "-o", "size=" + CAPACITY, "tmpfs", disk.toString()));
-    directory = new DatabaseDirectory(disk);
+    directory = new DatabaseDirectory(disk, LongSteps.logged());
     directory.createEmpty();
     opened = directory.open(DatabaseProvider.Mode.READ_WRITE, MIB, failure -> {});
     database = opened.database();

@@ -7,6 +7,7 @@ import io.ratiskv.statemachine.core.disk.DiskState;
 import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.core.map.KeyWalk;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.locks.ReentrantLock;
@@ -30,7 +31,7 @@ class SpaceReclaimerTest {
 
   @BeforeEach
   void fill(@TempDir Path group) throws IOException {
-    directory = new DatabaseDirectory(group);
+    directory = new DatabaseDirectory(group, LongSteps.logged());
     directory.createEmpty();
     open();
     client = new OneClient(state);
@@ -139,7 +140,8 @@ class SpaceReclaimerTest {
 
   @Test
   void aScanDelaysTheCompactionUntilItEnds() throws IOException {
-    try (KeyWalk scan = state.walk(new KeyRange(Bytes.utf8("k"), Bytes.utf8("l")), false)) {
+    try (KeyWalk scan =
+        state.freeze().walk(new KeyRange(Bytes.utf8("k"), Bytes.utf8("l")), false)) {
       delete(10);
       idle();
 
@@ -155,7 +157,8 @@ class SpaceReclaimerTest {
   @Test
   void aScanCannotKeepANearlyFullDiskFull() throws IOException {
     free = 10 * MIB;
-    try (KeyWalk scan = state.walk(new KeyRange(Bytes.utf8("k"), Bytes.utf8("l")), false)) {
+    try (KeyWalk scan =
+        state.freeze().walk(new KeyRange(Bytes.utf8("k"), Bytes.utf8("l")), false)) {
       delete(10);
 
       idle();

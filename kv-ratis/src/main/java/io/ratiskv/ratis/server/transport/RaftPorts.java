@@ -84,11 +84,6 @@ public final class RaftPorts implements GrpcServices.Customizer {
     this.links = new PeerLinks(addresses);
   }
 
-  /** Creates the ports of a server that always uses the stored addresses. */
-  public RaftPorts(RaftConfig.Port own, RaftConfig.@Nullable Port admin, PeerGate gate) {
-    this(own, admin, gate, AddressBook.STORED);
-  }
-
   /**
    * Configures a server to use these ports. Build the server with {@code properties} and the
    * returned parameters.

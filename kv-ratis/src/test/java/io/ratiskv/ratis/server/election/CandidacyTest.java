@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.RaftConfig;
 import io.ratiskv.ratis.server.LeadershipTransfer;
 import io.ratiskv.ratis.server.RaftServers;
@@ -11,6 +12,7 @@ import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.ratis.server.settings.RaftSettings;
 import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import io.ratiskv.statemachine.snapshot.StorageConfig;
 import io.ratiskv.testing.Slow;
@@ -47,8 +49,11 @@ class CandidacyTest {
                 new KvStateMachine(
                     SnapshotPolicy.DEFAULT,
                     StorageConfig.DEFAULT,
+                    LongSteps.logged(),
                     (reason, message, cause) -> {},
-                    new LogWorkarounds()));
+                    new LogWorkarounds(),
+                    entry -> {},
+                    () -> {}));
     leader = servers.awaitLeader(TIMEOUT);
     for (RaftServer server : servers.running()) {
       RaftServer.Division division = servers.division(server);
@@ -86,7 +91,7 @@ class CandidacyTest {
   void aLeadershipTransferToAnInstallingServerFailsWithoutAnElection() throws Exception {
     // The leader must not step down when a busy machine pauses its followers.
     start(Duration.ofSeconds(5));
-    RatisRaft raft = new RatisRaft(servers.division(leader));
+    RatisRaft raft = new RatisRaft(servers.division(leader), AddressBook.STORED);
     long term = raft.term();
 
     assertThatThrownBy(

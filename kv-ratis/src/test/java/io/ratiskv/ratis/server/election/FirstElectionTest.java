@@ -8,6 +8,7 @@ import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.ratis.server.settings.RaftSettings;
 import io.ratiskv.ratis.server.transport.DivisionWorkarounds;
 import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import io.ratiskv.statemachine.snapshot.StorageConfig;
 import io.ratiskv.testing.Slow;
@@ -55,8 +56,11 @@ class FirstElectionTest {
                 new KvStateMachine(
                     SnapshotPolicy.DEFAULT,
                     StorageConfig.DEFAULT,
+                    LongSteps.logged(),
                     (reason, message, cause) -> {},
-                    new LogWorkarounds()))) {
+                    new LogWorkarounds(),
+                    entry -> {},
+                    () -> {}))) {
       RaftServer candidate = servers.running().get(1);
       DivisionWorkarounds.attach(servers.division(candidate));
 

@@ -3,6 +3,7 @@ package io.ratiskv.ratis.server.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import io.ratiskv.statemachine.snapshot.StorageConfig;
 import java.util.Map;
@@ -17,8 +18,11 @@ class ApplyBacklogTest {
       new KvStateMachine(
           SnapshotPolicy.DEFAULT,
           StorageConfig.DEFAULT,
+          LongSteps.logged(),
           (reason, message, cause) -> {},
-          new LogWorkarounds());
+          new LogWorkarounds(),
+          entry -> {},
+          () -> {});
   private final ApplyBacklog backlog = LogWorkarounds.backlog(machine);
 
   @Test

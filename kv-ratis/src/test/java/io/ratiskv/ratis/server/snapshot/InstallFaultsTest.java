@@ -16,6 +16,7 @@ import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
 import io.ratiskv.statemachine.runtime.Fatal;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.runtime.Writeback;
 import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
@@ -50,8 +51,11 @@ class InstallFaultsTest extends ScriptedLeader {
       new KvStateMachine(
           new SnapshotPolicy(SnapshotPolicy.NEVER, SnapshotPolicy.NEVER),
           StorageConfig.DEFAULT,
+          LongSteps.logged(),
           (reason, message, cause) -> halts.add(reason),
-          new LogWorkarounds());
+          new LogWorkarounds(),
+          entry -> {},
+          () -> {});
 
   @BeforeEach
   void startWithTheRealStateMachine() throws IOException {

@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.LogListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;
+import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.statemachine.runtime.Writeback;
 import io.ratiskv.statemachine.snapshot.SnapshotFile;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
+import io.ratiskv.statemachine.snapshot.StorageConfig;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -30,9 +33,14 @@ class SnapshotReceiptTest {
     KvStateMachine machine =
         new KvStateMachine(
             SnapshotPolicy.DEFAULT,
+            StorageConfig.DEFAULT,
+            LongSteps.logged(),
             (reason, message, cause) -> {
               throw new AssertionError(message, cause);
-            });
+            },
+            new LogListener() {},
+            entry -> {},
+            () -> {});
     SnapshotChunkProto.Builder chunk = SnapshotChunkProto.newBuilder();
     ByteString step = ByteString.copyFrom(new byte[(int) Writeback.STEP_BYTES]);
     try (SnapshotReceipt receipt = new SnapshotReceipt()) {

@@ -19,15 +19,6 @@ import org.apache.ratis.thirdparty.com.google.protobuf.CodedInputStream;
  * restoring it needs only a few MiB of heap at any size.
  */
 public record Backup(Path file, SnapshotSummary summary) implements SnapshotSource {
-  /**
-   * Reads and verifies the whole file.
-   *
-   * @throws CorruptSnapshotException if it is corrupt or truncated
-   */
-  public static Backup verify(Path file) throws IOException {
-    return new Backup(file, SnapshotReader.check(file));
-  }
-
   @Override
   public void writeInEpoch(long epoch, long version, OutputStream out) throws IOException {
     try (InputStream bytes = open()) {

@@ -297,7 +297,7 @@ class DiskStateTest {
   void aFailedReadIsNeverReportedAsAMissingKey() throws IOException {
     client.send(put("a", "1"));
     disk.seal();
-    try (KeyWalk walk = state.walk(KeyRange.ALL, false)) {
+    try (KeyWalk walk = state.freeze().walk(KeyRange.ALL, false)) {
       database.isBroken = true;
 
       assertThatThrownBy(walk::next).isInstanceOf(StorageException.class);

@@ -165,8 +165,8 @@ class EngineModelTest {
     private void scan() throws IOException {
       KeyRange range = new KeyRange(bound(), bound());
       boolean descending = random.nextBoolean();
-      try (KeyWalk expected = memory.state().walk(range, descending);
-          KeyWalk actual = disk.replica().state().walk(range, descending)) {
+      try (KeyWalk expected = memory.state().freeze().walk(range, descending);
+          KeyWalk actual = disk.replica().state().freeze().walk(range, descending)) {
         while (expected.next()) {
           if (random.nextInt(20) == 0) {
             seal();

@@ -40,7 +40,7 @@ class OldBasesTest {
   void theOldestScansAreRevokedUntilAllTogetherAreWithinTheLimit() throws IOException {
     List<KeyWalk> scans = new ArrayList<>();
     for (int i = 1; i <= 4; i++) {
-      scans.add(state.walk(KeyRange.ALL, false));
+      scans.add(state.freeze().walk(KeyRange.ALL, false));
       overwrite(Integer.toString(i));
     }
     assertThat(disk.kept().pinnedBytes()).isEqualTo(4 * dataBytes);
@@ -65,7 +65,7 @@ class OldBasesTest {
         overwrite(Integer.toString(i));
       }
       assertThat(disk.kept().pinnedBytes()).isEqualTo(dataBytes);
-      try (KeyWalk scan = state.walk(KeyRange.ALL, false)) {
+      try (KeyWalk scan = state.freeze().walk(KeyRange.ALL, false)) {
         overwrite("6");
 
         disk.limitPinned(dataBytes);

@@ -204,7 +204,9 @@ class ExpirySnapshotTest {
     ByteArrayOutputStream streamed = new ByteArrayOutputStream();
     ByteArrayOutputStream forked = new ByteArrayOutputStream();
 
-    Backup.verify(file).withoutLeases().writeInEpoch(77, 1L << 40, streamed);
+    new Backup(file, SnapshotReader.check(file))
+        .withoutLeases()
+        .writeInEpoch(77, 1L << 40, streamed);
     SnapshotView view = replica.state().view(Replica.TERM, replica.index());
     SnapshotSource.of(view).withoutLeases().writeInEpoch(77, 1L << 40, forked);
 
@@ -223,7 +225,7 @@ class ExpirySnapshotTest {
     Path file = Files.write(directory.resolve("backup"), replica.snapshot());
     ByteArrayOutputStream streamed = new ByteArrayOutputStream();
 
-    Backup backup = Backup.verify(file);
+    Backup backup = new Backup(file, SnapshotReader.check(file));
     backup.writeInEpoch(77, 1L << 40, streamed);
 
     assertThat(backup.summary().sessions()).as("which the restore drops").isPositive();

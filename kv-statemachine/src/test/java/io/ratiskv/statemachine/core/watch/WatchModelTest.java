@@ -335,7 +335,7 @@ class WatchModelTest {
       int length = 1 + random.nextInt(700);
       String tail = new String(random.ints(length, 'a', 'z').toArray(), 0, length);
       Value old;
-      try (KeyWalk walk = replica.state().walk(range(key, key + "\0"), false)) {
+      try (KeyWalk walk = replica.state().freeze().walk(range(key, key + "\0"), false)) {
         old = walk.next() ? walk.value() : null;
       }
       send(append(key, tail));
@@ -382,7 +382,7 @@ class WatchModelTest {
     private void compare() {
       Map<Bytes, String> now = new HashMap<>();
       Map<Bytes, Long> written = new HashMap<>();
-      try (KeyWalk walk = replica.state().walk(KeyRange.ALL, false)) {
+      try (KeyWalk walk = replica.state().freeze().walk(KeyRange.ALL, false)) {
         while (walk.next()) {
           now.put(walk.key(), describe(walk.value()));
           written.put(walk.key(), walk.value().version());
