@@ -118,8 +118,7 @@ final class Contention implements AutoCloseable {
 
   /** Commits as {@link TxDeadline#commit} does, and passes the turn on. */
   boolean commit(Footprint used, Kind kind, Transaction parts, long epoch) {
-    boolean pauses =
-        parts.getWhenCount() > 0 && ThreadLocalRandom.current().nextInt(commitsPerPause) == 0;
+    boolean pauses = used.reads() > 0 && ThreadLocalRandom.current().nextInt(commitsPerPause) == 0;
     if (pauses && !turn.isHeld()) {
       turn.request(used, 0);
     }

@@ -16,7 +16,9 @@ public final class RefusedException extends KvException {
     /** A server runs a release that is too old for this library or this call. */
     UNSUPPORTED,
     /** Any other reason; see the message. */
-    OTHER
+    OTHER,
+    /** An {@linkplain Tx#increment(byte[], long, long, long) increment} would leave its bounds. */
+    OUT_OF_BOUNDS
   }
 
   private final Code code;

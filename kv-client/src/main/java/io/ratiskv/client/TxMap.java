@@ -56,4 +56,13 @@ public final class TxMap<K, V> extends ReadMap<K, V> {
     byte[] name = store.encodeKey(key);
     tx.writeWithExpiry(name, updateExpiry, () -> tx.increment(name, delta));
   }
+
+  /**
+   * Adds to a value like {@link #increment(Object, long)}, provided that the sum is from {@code
+   * min} to {@code max}; see {@link Tx#increment(byte[], long, long, long)}.
+   */
+  public void increment(K key, long delta, long min, long max) {
+    byte[] name = store.encodeKey(key);
+    tx.writeWithExpiry(name, updateExpiry, () -> tx.increment(name, delta, min, max));
+  }
 }

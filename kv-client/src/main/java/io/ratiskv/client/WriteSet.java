@@ -1,15 +1,20 @@
 package io.ratiskv.client;
 
+import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.LimitMessages;
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -17,27 +22,97 @@ import org.jspecify.annotations.Nullable;
  * The buffered writes of one attempt of a transaction, and their effect on reads. Not thread-safe.
  */
 final class WriteSet {
-  /** The operations on each key, in call order. */
-  private final Map<ByteString, List<Operation>> byKey = new LinkedHashMap<>();
+  /** The operations on one key, in call order, and what the first of them make of its value. */
+  private static final class KeyWrites {
+    final List<Operation> operations = new ArrayList<>();
+
+    /** The sum of the increments; null once another operation has changed the value. */
+    @Nullable BigInteger added = BigInteger.ZERO;
+
+    /** How many operations have turned {@link #stored} into {@link #value}. */
+    private int applied;
+
+    private @Nullable ByteString stored;
+    private @Nullable ByteString value;
+
+    void add(Operation operation) {
+      operations.add(operation);
+      if (added != null && operation.getKind() != Operation.Kind.EXPIRE) {
+        boolean increments = operation.getKind() == Operation.Kind.INCREMENT;
+        added = increments ? added.add(BigInteger.valueOf(operation.getDelta())) : null;
+      }
+    }
+
+    /** Applies only the operations since the last call, unless the stored value is another. */
+    @Nullable ByteString applyTo(@Nullable ByteString before) {
+      if (!Objects.equals(before, stored)) {
+        stored = before;
+        value = before;
+        applied = 0;
+      }
+      for (; applied < operations.size(); applied++) {
+        Operation operation = operations.get(applied);
+        value =
+            switch (operation.getKind()) {
+              case PUT, PUT_KEEPING_EXPIRY -> operation.getValue();
+              case APPEND ->
+                  value == null ? operation.getValue() : value.concat(operation.getValue());
+              case INCREMENT -> sum(value == null ? 0 : number(value), operation.getDelta());
+              case DELETE -> null;
+              default -> value;
+            };
+      }
+      return value;
+    }
+  }
+
+  private final Map<ByteString, KeyWrites> byKey = new LinkedHashMap<>();
+  private final CounterBounds bounds = new CounterBounds();
 
   private int size;
   private long bytes;
 
   void add(Operation operation) {
-    List<Operation> earlier = byKey.computeIfAbsent(operation.getKey(), key -> new ArrayList<>());
-    if (operation.getKind() == Operation.Kind.PUT || operation.getKind() == Operation.Kind.DELETE) {
-      size -= earlier.size();
-      earlier.forEach(replaced -> bytes -= replaced.getSerializedSize());
-      earlier.clear();
+    KeyWrites writes = byKey.get(operation.getKey());
+    if (writes != null
+        && (operation.getKind() == Operation.Kind.PUT
+            || operation.getKind() == Operation.Kind.DELETE)) {
+      size -= writes.operations.size();
+      writes.operations.forEach(replaced -> bytes -= replaced.getSerializedSize());
+      writes = null;
     }
-    earlier.add(operation);
+    if (writes == null) {
+      writes = new KeyWrites();
+      byKey.put(operation.getKey(), writes);
+    }
+    writes.add(operation);
     size++;
     bytes += operation.getSerializedSize();
     LimitExceededException.check(LimitMessages.REQUEST, bytes, Limits.MAX_BATCH_BYTES);
   }
 
+  /**
+   * Requires that the value of a key is within bounds after its latest operation, an increment.
+   *
+   * @param read returns the key's value with these writes; called unless they only add to it
+   */
+  void bound(ByteString key, long min, long max, Supplier<byte[]> read) {
+    BigInteger added = requireNonNull(byKey.get(key)).added;
+    if (added == null) {
+      CounterBounds.check(key, number(ByteString.copyFrom(read.get())), min, max);
+    } else {
+      bounds.require(key, added, min, max);
+    }
+  }
+
+  /** Returns the conditions that keep the increments within their bounds. */
+  List<Condition> bounds() {
+    return bounds.conditions();
+  }
+
+  /** Returns the number of operations and bounds. */
   int size() {
-    return size;
+    return size + bounds.size();
   }
 
   Set<ByteString> keys() {
@@ -47,42 +122,31 @@ final class WriteSet {
   /** Returns the operations to commit. */
   List<Operation> operations() {
     List<Operation> all = new ArrayList<>(size);
-    byKey.values().forEach(all::addAll);
+    byKey.values().forEach(writes -> all.addAll(writes.operations));
     return all;
   }
 
   /** Returns whether {@link #apply} needs the stored entry of a key. */
   boolean dependsOnStored(ByteString key) {
-    List<Operation> operations = byKey.get(key);
-    return operations == null
-        || operations.get(0).getKind() == Operation.Kind.APPEND
-        || operations.get(0).getKind() == Operation.Kind.INCREMENT;
+    KeyWrites writes = byKey.get(key);
+    return writes == null
+        || writes.operations.get(0).getKind() == Operation.Kind.APPEND
+        || writes.operations.get(0).getKind() == Operation.Kind.INCREMENT;
   }
 
   boolean deletes(ByteString key) {
-    List<Operation> operations = byKey.get(key);
-    return operations != null
-        && operations.get(operations.size() - 1).getKind() == Operation.Kind.DELETE;
+    KeyWrites writes = byKey.get(key);
+    return writes != null
+        && writes.operations.get(writes.operations.size() - 1).getKind() == Operation.Kind.DELETE;
   }
 
   /** Returns what the servers would make of a stored entry. Null stands for a missing key. */
   @Nullable Entry apply(ByteString key, @Nullable Entry stored) {
-    List<Operation> operations = byKey.get(key);
-    if (operations == null) {
+    KeyWrites writes = byKey.get(key);
+    if (writes == null) {
       return stored;
     }
-    ByteString value = stored == null ? null : stored.valueBytes();
-    for (Operation operation : operations) {
-      value =
-          switch (operation.getKind()) {
-            case PUT, PUT_KEEPING_EXPIRY -> operation.getValue();
-            case APPEND ->
-                value == null ? operation.getValue() : value.concat(operation.getValue());
-            case INCREMENT -> sum(value == null ? 0 : number(value), operation.getDelta());
-            case DELETE -> null;
-            default -> value;
-          };
-    }
+    ByteString value = writes.applyTo(stored == null ? null : stored.valueBytes());
     return value == null ? null : new Entry(key, value, 0);
   }
 

@@ -7,6 +7,7 @@ import io.ratiskv.ratis.storage.OfflineData;
 import io.ratiskv.recipes.KvLock;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.snapshot.Backup;
+import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;

@@ -91,6 +91,16 @@ class DataModellingTest {
   }
 
   @Test
+  void aReservationNeedsBothStockAndQuota() {
+    shop.stock.set("pears", 150L);
+
+    assertThat(shop.reserve("pears", 90, 42)).isTrue();
+    assertThat(shop.reserve("pears", 11, 42)).isFalse();
+    assertThat(shop.reserve("pears", 61, 43)).isFalse();
+    assertThat(shop.stock).containsEntry("pears", 60L);
+  }
+
+  @Test
   void oneOfSeveralCustomersGetsAnAddressAndAChangeFreesIt() {
     var claims =
         IntStream.range(0, 8)

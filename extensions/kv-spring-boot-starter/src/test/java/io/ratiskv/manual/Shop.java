@@ -6,6 +6,7 @@ import io.ratiskv.client.Fetched;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvMap;
 import io.ratiskv.client.ReadView;
+import io.ratiskv.client.RefusedException;
 import io.ratiskv.json.Jackson2Codec;
 import io.ratiskv.recipes.KvTypedQueue;
 import io.ratiskv.recipes.KvWorkQueue;
@@ -28,6 +29,7 @@ final class Shop {
   final KvMap<Long, Customer> customers;
   final KvMap<OrderKey, Order> orders;
   final KvMap<String, Long> prices;
+  final KvMap<String, Long> stock;
   final KvMap<String, Long> idsByEmail;
   final KvTypedQueue<OrderKey> outbox;
   final KvTypedQueue<Long> cleanups;
@@ -46,11 +48,28 @@ final class Shop {
         KvMap.of(
             kv, "shop/orders/", Codec.ordered(OrderKey.class), Jackson2Codec.of(json, Order.class));
     prices = KvMap.of(kv, "shop/prices/", Codec.strings(), Codec.longs());
+    stock = KvMap.of(kv, "shop/stock/", Codec.strings(), Codec.longs());
     idsByEmail = KvMap.of(kv, "shop/ids-by-email/", Codec.strings(), Codec.longs());
     outbox =
         new KvWorkQueue(kv, "shop/outbox", Duration.ofSeconds(10))
             .typed(Codec.ordered(OrderKey.class));
     cleanups = new KvWorkQueue(kv, "shop/cleanups", Duration.ofSeconds(10)).typed(Codec.longs());
+  }
+
+  boolean reserve(String item, long count, long customer) {
+    try {
+      return kv.transact(
+          tx -> {
+            tx.map(stock).increment(item, -count, 0, Long.MAX_VALUE);
+            tx.increment("shop/reserved/" + customer, count, 0, 100);
+            return true;
+          });
+    } catch (RefusedException e) {
+      if (e.code() != RefusedException.Code.OUT_OF_BOUNDS) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   boolean setEmail(long id, String email) {
