@@ -24,11 +24,16 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.StreamCorruptedException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,6 +80,42 @@ final class SerialNode {
 
   boolean isInstanceOf(Class<?> type) {
     return tag == TC_OBJECT && children.get(0).text.equals(type.getName());
+  }
+
+  /** Returns the objects and arrays that this node is or refers to, directly or not. */
+  List<SerialNode> objects() {
+    return reachable().stream().filter(it -> it.tag == TC_OBJECT || it.tag == TC_ARRAY).toList();
+  }
+
+  /**
+   * Returns whether both nodes have the same size, and the same classes with the same fields. Their
+   * bytes can still differ: deserialization changes the capacity of a {@code HashSet}, for example.
+   */
+  boolean hasSameLayout(SerialNode other) throws IOException {
+    return toStream().length == other.toStream().length
+        && descriptors().equals(other.descriptors());
+  }
+
+  private Set<ByteBuffer> descriptors() throws IOException {
+    Set<ByteBuffer> descriptors = new HashSet<>();
+    for (SerialNode node : reachable()) {
+      if (node.tag == TC_CLASSDESC) {
+        descriptors.add(ByteBuffer.wrap(node.toStream()));
+      }
+    }
+    return descriptors;
+  }
+
+  private Set<SerialNode> reachable() {
+    Set<SerialNode> found = new HashSet<>();
+    Deque<SerialNode> pending = new ArrayDeque<>(List.of(this));
+    while (!pending.isEmpty()) {
+      SerialNode node = pending.pop();
+      if (found.add(node)) {
+        pending.addAll(node.children);
+      }
+    }
+    return found;
   }
 
   /** Returns a stream that contains this node and all that it refers to. */

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.StreamCorruptedException;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -21,10 +22,10 @@ final class StoredAttributes {
   private StoredAttributes() {}
 
   /**
-   * Returns the session {@code next}, with the named attributes as they are in {@code stored}. An
-   * attribute that is the same in both stays in place, so it still shares its objects with others.
-   * Returns {@code next} itself if a class violates the stream format; see {@link
-   * SerialNode#parse}.
+   * Returns the session {@code next}, with the named attributes as they are in {@code stored}.
+   * Attributes that share an object must come from one stream, or each would get its own copy. They
+   * stay as they are in {@code next}, unless that could lose a field of one of them. Returns {@code
+   * next} itself if a class violates the stream format; see {@link SerialNode#parse}.
    */
   static byte[] keep(Set<String> names, byte[] stored, byte[] next) {
     if (names.isEmpty()) {
@@ -40,17 +41,42 @@ final class StoredAttributes {
 
       SerialNode session = SerialNode.parse(next);
       List<SerialNode> after = attributes(session);
-      for (int i = 0; i < after.size(); i += 2) {
-        SerialNode value = kept.get(after.get(i).text());
-        if (value != null && !Arrays.equals(value.toStream(), after.get(i + 1).toStream())) {
-          after.set(i + 1, value);
+      Set<Integer> sharing = sharingObjects(after);
+      Map<Integer, SerialNode> together = new HashMap<>();
+      boolean isLossy = false;
+      for (int i = 1; i < after.size(); i += 2) {
+        SerialNode value = kept.get(after.get(i - 1).text());
+        if (value != null && sharing.contains(i)) {
+          together.put(i, value);
+          isLossy |= !value.hasSameLayout(after.get(i));
+        } else if (value != null && !Arrays.equals(value.toStream(), after.get(i).toStream())) {
+          after.set(i, value);
         }
+      }
+      if (isLossy) {
+        together.forEach(after::set);
       }
       return session.toStream();
     } catch (IOException | IndexOutOfBoundsException | StackOverflowError e) {
       LOG.debug("Cannot separate the attributes of a session, so all are serialized again", e);
       return next;
     }
+  }
+
+  /** Returns the positions of the nodes that have an object in common with another one. */
+  private static Set<Integer> sharingObjects(List<SerialNode> nodes) {
+    Map<SerialNode, Integer> owners = new HashMap<>();
+    Set<Integer> sharing = new HashSet<>();
+    for (int i = 0; i < nodes.size(); i++) {
+      for (SerialNode object : nodes.get(i).objects()) {
+        Integer owner = owners.putIfAbsent(object, i);
+        if (owner != null) {
+          sharing.add(owner);
+          sharing.add(i);
+        }
+      }
+    }
+    return sharing;
   }
 
   /** Returns a modifiable view of a session's attributes, with names and values alternating. */

@@ -219,6 +219,22 @@ class KvCacheTest {
   }
 
   @Test
+  void thePlaceholderOfACrashedLoadDoesNotKeepTheNextOneFromCaching() {
+    assertThatThrownBy(
+            () ->
+                cache.get(
+                    "a",
+                    () -> {
+                      throw new LinkageError();
+                    }))
+        .isInstanceOf(LinkageError.class);
+    assertThat(kv.get("cache/products/a").found()).isTrue();
+    assertThat(there.get("a")).isNull();
+    assertThat(there.get("a", () -> "new")).isEqualTo("new");
+    assertThat(cache.get("a", String.class)).isEqualTo("new");
+  }
+
+  @Test
   void aLoadThatCachesNothingLeavesNoKeyBehind() {
     assertThat(cache.get("a", Object::new)).isNotNull();
     assertThatThrownBy(() -> cache.get("b", () -> Integer.parseInt("none")))

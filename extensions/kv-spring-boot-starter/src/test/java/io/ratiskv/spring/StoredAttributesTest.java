@@ -1,5 +1,6 @@
 package io.ratiskv.spring;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.Externalizable;
@@ -15,6 +16,7 @@ import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.GregorianCalendar;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.session.MapSession;
 
 class StoredAttributesTest {
@@ -97,6 +100,43 @@ class StoredAttributesTest {
     assertThat(kept.<List<String>>getAttribute("c")).containsExactly("lossy", "text");
     assertThat(OBJECTS.form(kept.getAttribute("b")))
         .isEqualTo(OBJECTS.form(((MapSession) OBJECTS.read(stored)).getAttribute("b")));
+  }
+
+  record OrderV1(List<String> cart, Set<String> tags) implements Serializable {}
+
+  record OrderV2(List<String> cart, Set<String> tags, String coupon) implements Serializable {}
+
+  private static byte[] rename(byte[] stream, String from, String to) {
+    return new String(stream, ISO_8859_1).replace(from, to).getBytes(ISO_8859_1);
+  }
+
+  /** Returns what a request stores if it changes all attributes but the named ones. */
+  private static byte[] rewrite(byte[] stored, Set<String> unchanged) {
+    return StoredAttributes.keep(unchanged, stored, OBJECTS.write(OBJECTS.read(stored)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"order", "cart", "order,cart"})
+  void attributesKeepSharingAnObjectAlthoughDeserializationResizesAHashSet(String unchanged) {
+    List<String> cart = new ArrayList<>();
+    OrderV1 order = new OrderV1(cart, new HashSet<>(Set.of("gift")));
+    byte[] stored = session(Map.of("cart", cart, "order", order));
+
+    MapSession now = (MapSession) OBJECTS.read(rewrite(stored, Set.of(unchanged.split(","))));
+
+    assertThat(now.<OrderV1>getAttribute("order").cart()).isSameAs(now.getAttribute("cart"));
+  }
+
+  @Test
+  void unchangedAttributesKeepBothASharedObjectAndTheFieldsThatAClassLacks() {
+    List<String> cart = new ArrayList<>();
+    byte[] stored = session(Map.of("cart", cart, "order", new OrderV2(cart, Set.of(), "TEN")));
+
+    byte[] next = rewrite(rename(stored, "OrderV2", "OrderV1"), Set.of("cart", "order"));
+
+    MapSession now = (MapSession) OBJECTS.read(rename(next, "OrderV1", "OrderV2"));
+    assertThat(now.<OrderV2>getAttribute("order").coupon()).isEqualTo("TEN");
+    assertThat(now.<OrderV2>getAttribute("order").cart()).isSameAs(now.getAttribute("cart"));
   }
 
   @Test
