@@ -5,6 +5,7 @@ import static java.io.ObjectStreamConstants.SC_WRITE_METHOD;
 import static java.io.ObjectStreamConstants.STREAM_MAGIC;
 import static java.io.ObjectStreamConstants.STREAM_VERSION;
 import static java.io.ObjectStreamConstants.TC_ARRAY;
+import static java.io.ObjectStreamConstants.TC_BASE;
 import static java.io.ObjectStreamConstants.TC_BLOCKDATA;
 import static java.io.ObjectStreamConstants.TC_BLOCKDATALONG;
 import static java.io.ObjectStreamConstants.TC_CLASS;
@@ -12,6 +13,7 @@ import static java.io.ObjectStreamConstants.TC_CLASSDESC;
 import static java.io.ObjectStreamConstants.TC_ENDBLOCKDATA;
 import static java.io.ObjectStreamConstants.TC_ENUM;
 import static java.io.ObjectStreamConstants.TC_LONGSTRING;
+import static java.io.ObjectStreamConstants.TC_MAX;
 import static java.io.ObjectStreamConstants.TC_NULL;
 import static java.io.ObjectStreamConstants.TC_OBJECT;
 import static java.io.ObjectStreamConstants.TC_REFERENCE;
@@ -65,13 +67,31 @@ final class SerialNode {
   }
 
   /**
-   * Returns the first object of a stream.
+   * Returns the only object of a stream.
    *
    * @throws IOException if the stream contains a proxy, or a class with primitive fields whose
    *     {@code writeObject} omits them, against the specification
    */
   static SerialNode parse(byte[] stream) throws IOException {
-    return new Parser(stream).root();
+    Parser parser = new Parser(stream, null);
+    SerialNode root = parser.root();
+    // A stream does not mark omitted fields. If a reference were mistaken for them, it would not be
+    // renumbered, and would then point to another object.
+    for (String type : parser.doubtful) {
+      if (isValidWithoutFields(stream, type)) {
+        throw new StreamCorruptedException("the writeObject of " + type + " may omit its fields");
+      }
+    }
+    return root;
+  }
+
+  private static boolean isValidWithoutFields(byte[] stream, String type) {
+    try {
+      SerialNode unused = new Parser(stream, type).root();
+      return true;
+    } catch (IOException | IndexOutOfBoundsException e) {
+      return false;
+    }
   }
 
   String text() {
@@ -156,18 +176,29 @@ final class SerialNode {
     private final DataInputStream in;
     private final List<SerialNode> handles = new ArrayList<>();
 
+    /** The class whose primitive fields are assumed to be omitted; null if there is none. */
+    private final @Nullable String withoutFields;
+
+    /** The classes with a {@code writeObject} whose primitive fields start like other content. */
+    private final Set<String> doubtful = new HashSet<>();
+
     /** The position of the first byte that belongs to no node yet. */
     private int gapStart;
 
-    Parser(byte[] stream) {
+    Parser(byte[] stream, @Nullable String withoutFields) {
       this.stream = stream;
+      this.withoutFields = withoutFields;
       this.in = new DataInputStream(new ByteArrayInputStream(stream));
     }
 
     SerialNode root() throws IOException {
       in.skipNBytes(2 * Short.BYTES);
       gapStart = position();
-      return node();
+      SerialNode root = node();
+      if (position() < stream.length) {
+        throw new StreamCorruptedException("the stream continues after its object");
+      }
+      return root;
     }
 
     private SerialNode node() throws IOException {
@@ -228,12 +259,18 @@ final class SerialNode {
       if (type.superclass != null) {
         fields(node, type.superclass);
       }
-      in.skipNBytes(type.primitiveBytes);
-      if ((type.flags & SC_WRITE_METHOD) != 0) {
-        customData(node);
-      } else {
+      if ((type.flags & SC_WRITE_METHOD) == 0) {
+        in.skipNBytes(type.primitiveBytes);
         children(node, type.objectFields);
+        return;
       }
+      if (type.primitiveBytes > 0 && !type.text.equals(withoutFields)) {
+        if (stream[position()] >= TC_BASE && stream[position()] <= TC_MAX) {
+          doubtful.add(type.text);
+        }
+        in.skipNBytes(type.primitiveBytes);
+      }
+      customData(node);
     }
 
     /** Reads objects and blocks of bytes up to their end marker. */

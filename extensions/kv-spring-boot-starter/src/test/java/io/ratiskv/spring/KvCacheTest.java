@@ -235,6 +235,16 @@ class KvCacheTest {
   }
 
   @Test
+  void aSynchronizedLoadReturnsItsValueIfNotEvenAPlaceholderFitsTheBudget() {
+    KvCacheManager full = manager("none/", () -> Optional.of(new StoreUsage.Bytes(999, 1_000)));
+    Cache none = full.getCache("none");
+    assertThat(none.get("a", () -> 1)).isEqualTo(1);
+    assertThat(none.retrieve("a", () -> CompletableFuture.completedFuture(2)).join()).isEqualTo(2);
+    assertThat(kv.count(KeyRange.prefix("none/none/"))).isZero();
+    full.destroy();
+  }
+
+  @Test
   void aLoadThatCachesNothingLeavesNoKeyBehind() {
     assertThat(cache.get("a", Object::new)).isNotNull();
     assertThatThrownBy(() -> cache.get("b", () -> Integer.parseInt("none")))

@@ -63,6 +63,32 @@ class StoredAttributesTest {
     }
   }
 
+  /** Omits its fields too, and starts with a reference that is as long as they are. */
+  static final class Deceptive implements Serializable {
+    private static final long serialVersionUID = 1;
+    int number;
+    boolean isSet;
+    transient String owner = "anna";
+
+    private void writeObject(ObjectOutputStream out) throws IOException {
+      out.writeObject(owner);
+    }
+
+    private void readObject(ObjectInputStream in) throws IOException, ClassNotFoundException {
+      owner = (String) in.readObject();
+    }
+  }
+
+  /** Follows the specification, with a field that starts like an end marker. */
+  static final class Regular implements Serializable {
+    private static final long serialVersionUID = 1;
+    int number = 0x78000001;
+
+    private void writeObject(ObjectOutputStream out) throws IOException {
+      out.defaultWriteObject();
+    }
+  }
+
   static List<Object> values() throws IOException {
     List<Object> cyclic = new ArrayList<>();
     cyclic.add(cyclic);
@@ -72,6 +98,7 @@ class StoredAttributesTest {
             "x".repeat(70_000),
             new Line("tea", 'g', (short) 2, 1.5, true),
             new External(),
+            new Regular(),
             List.of(new long[][] {{1}, null}, new float[3], new String[] {"a", "a"}, String.class),
             Map.of(DayOfWeek.MONDAY, EnumSet.of(DayOfWeek.MONDAY)),
             new ConcurrentHashMap<>(Map.of(1, new TreeMap<>(Map.of("a", BigDecimal.TEN)))),
@@ -137,6 +164,17 @@ class StoredAttributesTest {
     MapSession now = (MapSession) OBJECTS.read(rename(next, "OrderV1", "OrderV2"));
     assertThat(now.<OrderV2>getAttribute("order").coupon()).isEqualTo("TEN");
     assertThat(now.<OrderV2>getAttribute("order").cart()).isSameAs(now.getAttribute("cart"));
+  }
+
+  @Test
+  void aReferenceInPlaceOfOmittedFieldsStillPointsToItsObject() {
+    List<Object> value = List.of("ben", "anna", new Deceptive());
+    byte[] stored = session(Map.of("a", List.of(), "b", value));
+    byte[] next = session(Map.of("a", List.of("new"), "b", value));
+
+    MapSession now = (MapSession) OBJECTS.read(StoredAttributes.keep(Set.of("b"), stored, next));
+
+    assertThat(now.<List<Deceptive>>getAttribute("b").get(2).owner).isEqualTo("anna");
   }
 
   @Test
