@@ -5,6 +5,7 @@ import static java.io.ObjectStreamConstants.SC_WRITE_METHOD;
 import static java.io.ObjectStreamConstants.STREAM_MAGIC;
 import static java.io.ObjectStreamConstants.STREAM_VERSION;
 import static java.io.ObjectStreamConstants.TC_ARRAY;
+import static java.io.ObjectStreamConstants.TC_BASE;
 import static java.io.ObjectStreamConstants.TC_BLOCKDATA;
 import static java.io.ObjectStreamConstants.TC_BLOCKDATALONG;
 import static java.io.ObjectStreamConstants.TC_CLASS;
@@ -12,6 +13,7 @@ import static java.io.ObjectStreamConstants.TC_CLASSDESC;
 import static java.io.ObjectStreamConstants.TC_ENDBLOCKDATA;
 import static java.io.ObjectStreamConstants.TC_ENUM;
 import static java.io.ObjectStreamConstants.TC_LONGSTRING;
+import static java.io.ObjectStreamConstants.TC_MAX;
 import static java.io.ObjectStreamConstants.TC_NULL;
 import static java.io.ObjectStreamConstants.TC_OBJECT;
 import static java.io.ObjectStreamConstants.TC_REFERENCE;
@@ -24,11 +26,16 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.StreamCorruptedException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,13 +67,31 @@ final class SerialNode {
   }
 
   /**
-   * Returns the first object of a stream.
+   * Returns the only object of a stream.
    *
    * @throws IOException if the stream contains a proxy, or a class with primitive fields whose
    *     {@code writeObject} omits them, against the specification
    */
   static SerialNode parse(byte[] stream) throws IOException {
-    return new Parser(stream).root();
+    Parser parser = new Parser(stream, null);
+    SerialNode root = parser.root();
+    // A stream does not mark omitted fields. If a reference were mistaken for them, it would not be
+    // renumbered, and would then point to another object.
+    for (String type : parser.doubtful) {
+      if (isValidWithoutFields(stream, type)) {
+        throw new StreamCorruptedException("the writeObject of " + type + " may omit its fields");
+      }
+    }
+    return root;
+  }
+
+  private static boolean isValidWithoutFields(byte[] stream, String type) {
+    try {
+      SerialNode unused = new Parser(stream, type).root();
+      return true;
+    } catch (IOException | IndexOutOfBoundsException e) {
+      return false;
+    }
   }
 
   String text() {
@@ -75,6 +100,42 @@ final class SerialNode {
 
   boolean isInstanceOf(Class<?> type) {
     return tag == TC_OBJECT && children.get(0).text.equals(type.getName());
+  }
+
+  /** Returns the objects and arrays that this node is or refers to, directly or not. */
+  List<SerialNode> objects() {
+    return reachable().stream().filter(it -> it.tag == TC_OBJECT || it.tag == TC_ARRAY).toList();
+  }
+
+  /**
+   * Returns whether both nodes have the same size, and the same classes with the same fields. Their
+   * bytes can still differ: deserialization changes the capacity of a {@code HashSet}, for example.
+   */
+  boolean hasSameLayout(SerialNode other) throws IOException {
+    return toStream().length == other.toStream().length
+        && descriptors().equals(other.descriptors());
+  }
+
+  private Set<ByteBuffer> descriptors() throws IOException {
+    Set<ByteBuffer> descriptors = new HashSet<>();
+    for (SerialNode node : reachable()) {
+      if (node.tag == TC_CLASSDESC) {
+        descriptors.add(ByteBuffer.wrap(node.toStream()));
+      }
+    }
+    return descriptors;
+  }
+
+  private Set<SerialNode> reachable() {
+    Set<SerialNode> found = new HashSet<>();
+    Deque<SerialNode> pending = new ArrayDeque<>(List.of(this));
+    while (!pending.isEmpty()) {
+      SerialNode node = pending.pop();
+      if (found.add(node)) {
+        pending.addAll(node.children);
+      }
+    }
+    return found;
   }
 
   /** Returns a stream that contains this node and all that it refers to. */
@@ -115,18 +176,29 @@ final class SerialNode {
     private final DataInputStream in;
     private final List<SerialNode> handles = new ArrayList<>();
 
+    /** The class whose primitive fields are assumed to be omitted; null if there is none. */
+    private final @Nullable String withoutFields;
+
+    /** The classes with a {@code writeObject} whose primitive fields start like other content. */
+    private final Set<String> doubtful = new HashSet<>();
+
     /** The position of the first byte that belongs to no node yet. */
     private int gapStart;
 
-    Parser(byte[] stream) {
+    Parser(byte[] stream, @Nullable String withoutFields) {
       this.stream = stream;
+      this.withoutFields = withoutFields;
       this.in = new DataInputStream(new ByteArrayInputStream(stream));
     }
 
     SerialNode root() throws IOException {
       in.skipNBytes(2 * Short.BYTES);
       gapStart = position();
-      return node();
+      SerialNode root = node();
+      if (position() < stream.length) {
+        throw new StreamCorruptedException("the stream continues after its object");
+      }
+      return root;
     }
 
     private SerialNode node() throws IOException {
@@ -187,12 +259,18 @@ final class SerialNode {
       if (type.superclass != null) {
         fields(node, type.superclass);
       }
-      in.skipNBytes(type.primitiveBytes);
-      if ((type.flags & SC_WRITE_METHOD) != 0) {
-        customData(node);
-      } else {
+      if ((type.flags & SC_WRITE_METHOD) == 0) {
+        in.skipNBytes(type.primitiveBytes);
         children(node, type.objectFields);
+        return;
       }
+      if (type.primitiveBytes > 0 && !type.text.equals(withoutFields)) {
+        if (stream[position()] >= TC_BASE && stream[position()] <= TC_MAX) {
+          doubtful.add(type.text);
+        }
+        in.skipNBytes(type.primitiveBytes);
+      }
+      customData(node);
     }
 
     /** Reads objects and blocks of bytes up to their end marker. */

@@ -1,5 +1,6 @@
 package io.ratiskv.spring;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.Externalizable;
@@ -15,6 +16,7 @@ import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.GregorianCalendar;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.session.MapSession;
 
 class StoredAttributesTest {
@@ -60,6 +63,32 @@ class StoredAttributesTest {
     }
   }
 
+  /** Omits its fields too, and starts with a reference that is as long as they are. */
+  static final class Deceptive implements Serializable {
+    private static final long serialVersionUID = 1;
+    int number;
+    boolean isSet;
+    transient String owner = "anna";
+
+    private void writeObject(ObjectOutputStream out) throws IOException {
+      out.writeObject(owner);
+    }
+
+    private void readObject(ObjectInputStream in) throws IOException, ClassNotFoundException {
+      owner = (String) in.readObject();
+    }
+  }
+
+  /** Follows the specification, with a field that starts like an end marker. */
+  static final class Regular implements Serializable {
+    private static final long serialVersionUID = 1;
+    int number = 0x78000001;
+
+    private void writeObject(ObjectOutputStream out) throws IOException {
+      out.defaultWriteObject();
+    }
+  }
+
   static List<Object> values() throws IOException {
     List<Object> cyclic = new ArrayList<>();
     cyclic.add(cyclic);
@@ -69,6 +98,7 @@ class StoredAttributesTest {
             "x".repeat(70_000),
             new Line("tea", 'g', (short) 2, 1.5, true),
             new External(),
+            new Regular(),
             List.of(new long[][] {{1}, null}, new float[3], new String[] {"a", "a"}, String.class),
             Map.of(DayOfWeek.MONDAY, EnumSet.of(DayOfWeek.MONDAY)),
             new ConcurrentHashMap<>(Map.of(1, new TreeMap<>(Map.of("a", BigDecimal.TEN)))),
@@ -97,6 +127,54 @@ class StoredAttributesTest {
     assertThat(kept.<List<String>>getAttribute("c")).containsExactly("lossy", "text");
     assertThat(OBJECTS.form(kept.getAttribute("b")))
         .isEqualTo(OBJECTS.form(((MapSession) OBJECTS.read(stored)).getAttribute("b")));
+  }
+
+  record OrderV1(List<String> cart, Set<String> tags) implements Serializable {}
+
+  record OrderV2(List<String> cart, Set<String> tags, String coupon) implements Serializable {}
+
+  private static byte[] rename(byte[] stream, String from, String to) {
+    return new String(stream, ISO_8859_1).replace(from, to).getBytes(ISO_8859_1);
+  }
+
+  /** Returns what a request stores if it changes all attributes but the named ones. */
+  private static byte[] rewrite(byte[] stored, Set<String> unchanged) {
+    return StoredAttributes.keep(unchanged, stored, OBJECTS.write(OBJECTS.read(stored)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"order", "cart", "order,cart"})
+  void attributesKeepSharingAnObjectAlthoughDeserializationResizesAHashSet(String unchanged) {
+    List<String> cart = new ArrayList<>();
+    OrderV1 order = new OrderV1(cart, new HashSet<>(Set.of("gift")));
+    byte[] stored = session(Map.of("cart", cart, "order", order));
+
+    MapSession now = (MapSession) OBJECTS.read(rewrite(stored, Set.of(unchanged.split(","))));
+
+    assertThat(now.<OrderV1>getAttribute("order").cart()).isSameAs(now.getAttribute("cart"));
+  }
+
+  @Test
+  void unchangedAttributesKeepBothASharedObjectAndTheFieldsThatAClassLacks() {
+    List<String> cart = new ArrayList<>();
+    byte[] stored = session(Map.of("cart", cart, "order", new OrderV2(cart, Set.of(), "TEN")));
+
+    byte[] next = rewrite(rename(stored, "OrderV2", "OrderV1"), Set.of("cart", "order"));
+
+    MapSession now = (MapSession) OBJECTS.read(rename(next, "OrderV1", "OrderV2"));
+    assertThat(now.<OrderV2>getAttribute("order").coupon()).isEqualTo("TEN");
+    assertThat(now.<OrderV2>getAttribute("order").cart()).isSameAs(now.getAttribute("cart"));
+  }
+
+  @Test
+  void aReferenceInPlaceOfOmittedFieldsStillPointsToItsObject() {
+    List<Object> value = List.of("ben", "anna", new Deceptive());
+    byte[] stored = session(Map.of("a", List.of(), "b", value));
+    byte[] next = session(Map.of("a", List.of("new"), "b", value));
+
+    MapSession now = (MapSession) OBJECTS.read(StoredAttributes.keep(Set.of("b"), stored, next));
+
+    assertThat(now.<List<Deceptive>>getAttribute("b").get(2).owner).isEqualTo("anna");
   }
 
   @Test
