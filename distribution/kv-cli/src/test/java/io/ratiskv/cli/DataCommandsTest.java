@@ -237,6 +237,14 @@ class DataCommandsTest {
   }
 
   @Test
+  void aListOfKeysHasOneLineForAKeyWithALineBreak() {
+    kv("put", "a\nb\tc", "1");
+    Result keys = kv("scan", "--keys");
+    assertThat(keys.out()).isEqualTo("a\\x0ab\tc\n");
+    assertThat(keys.err()).contains("--json");
+  }
+
+  @Test
   void txnExecutesTheBranchThatItsConditionsSelect() {
     String[] sell =
         "txn when seat absent then put seat anna increment sold 1 else get seat get none"

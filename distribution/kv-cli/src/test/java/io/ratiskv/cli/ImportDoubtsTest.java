@@ -34,6 +34,8 @@ class ImportDoubtsTest {
     return List.of(
         arguments("Name,Value\na,1\n", "--header"),
         arguments("Value,Name\n1,a\n", "--header"),
+        arguments("product,unit value\npears,ripe\n", "--header"),
+        arguments("product,value\npears,some value\n", "--header"),
         arguments("setting_name,setting_value\nmax_size,1\n", "--header"),
         arguments("Settings for March,\n,\na,1\n", "--header"),
         arguments("Exported,2031-03-01\n\na,x\nb,y\nc,z\n", "--no-header"),
@@ -72,6 +74,8 @@ class ImportDoubtsTest {
         "app.note,\napp.port,80\n",
         "DB_PASSWORD,\nDB_HOST,localhost\n",
         "app/a,some value\napp/b,other value\n",
+        "a,first value\nb,second value\n",
+        "max_value,10\nhost,localhost\n",
         "anna,\nben,\n",
         "apples,3\n\npears,4.5\nplums,ripe\nfigs,dry\n",
         "Berlin,Germany\nParis,France\n",
@@ -147,7 +151,13 @@ class ImportDoubtsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"export --backup no-such-backup", "export --before 2"})
+  @ValueSource(
+      strings = {
+        "export --backup no-such-backup",
+        "export --before 2",
+        "export --tls-ca no-such-file",
+        "scan --json --tls-ca no-such-file"
+      })
   void anExportThatFailsBeforeItsFirstKeyCannotBeImported(String command) {
     Run export = Run.kv(command.split(" ", -1));
     assertThat(export.exitCode()).isNotZero();

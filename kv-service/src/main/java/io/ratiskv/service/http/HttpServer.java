@@ -133,7 +133,7 @@ public final class HttpServer implements AutoCloseable {
   private volatile String start = "reading data";
   private volatile @Nullable StatusReport view;
   private volatile @Nullable HttpData data;
-  private volatile boolean awaitsRedisPort;
+  private volatile boolean awaitsData;
 
   /**
    * Creates a server and starts listening.
@@ -219,14 +219,14 @@ public final class HttpServer implements AutoCloseable {
   /**
    * Makes {@code /readyz} fail until {@link #serve}, which the process calls after its other ports.
    */
-  public void awaitRedisPort() {
-    awaitsRedisPort = true;
+  public void awaitData() {
+    awaitsData = true;
   }
 
   /** Sets the handler for {@code /kv/} requests. */
   public void serve(HttpData answers) {
     data = answers;
-    awaitsRedisPort = false;
+    awaitsData = false;
   }
 
   /** Queues a request for a handler thread, or responds with 503 if the queue is full. */
@@ -252,7 +252,9 @@ public final class HttpServer implements AutoCloseable {
         call.answer(
             Answer.text(
                 503,
-                view == null ? "starting: " + start : "this port does not serve the data API"));
+                view == null || awaitsData
+                    ? "starting: " + start
+                    : "this port does not serve the data API"));
       }
     } catch (RuntimeException e) {
       LOG.error("failed to handle an HTTP request", e);
@@ -291,8 +293,8 @@ public final class HttpServer implements AutoCloseable {
   private Answer page(String path, StatusReport service, ServerStatus status) {
     return switch (path) {
       case READY ->
-          awaitsRedisPort && status.getReady()
-              ? Answer.text(503, "starting: opening the Redis port")
+          awaitsData && status.getReady()
+              ? Answer.text(503, "starting: opening the ports for clients")
               : Answer.text(status.getReady() ? 200 : 503, status.getReadiness());
       case "/status" -> Answer.json(StatusJson.of(status).toString());
       case "/cluster" -> Answer.json(cluster.ask(status, service.raft().endpoints()));

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.KvServer;
+import io.ratiskv.service.config.Deployment;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.testing.Slow;
@@ -26,28 +27,25 @@ class HttpReadinessTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   @Test
-  void aServerWithARedisPortIsNotReadyBeforeItsProcessHasOpenedThatPort(@TempDir Path data)
-      throws Exception {
+  void aServerIsNotReadyBeforeItsProcessServesTheDataApi(@TempDir Path data) throws Exception {
     List<Member.Endpoint> ports =
-        FreePorts.next(4).stream().map(port -> new Member.Endpoint("127.0.0.1", port)).toList();
+        FreePorts.next(3).stream().map(port -> new Member.Endpoint("127.0.0.1", port)).toList();
     Member self = new Member("n1", ports.get(0), ports.get(1));
     ServerConfig config =
-        ServerConfig.builder("test", "n1", List.of(self), data)
-            .http(ports.get(2))
-            .redis(ports.get(3))
-            .build();
+        ServerConfig.builder("test", "n1", List.of(self), data).http(ports.get(2)).build();
     HttpClient http = HttpClient.newHttpClient();
     HttpRequest ready =
         HttpRequest.newBuilder(URI.create("http://" + ports.get(2) + "/readyz")).build();
     try (KvServer server =
-            KvServer.start(config, (reason, message, cause) -> fail(message, cause));
+            KvServer.start(
+                config, Deployment.STANDALONE, (reason, message, cause) -> fail(message, cause));
         DataApi api = new DataApi(KvClient.builder().endpoints(self.client().toString()))) {
       HttpResponse<String> early =
           await()
               .atMost(TIMEOUT)
               .until(
                   () -> http.send(ready, BodyHandlers.ofString()),
-                  answer -> answer.statusCode() == 200 || answer.body().contains("Redis port"));
+                  answer -> answer.statusCode() == 200 || answer.body().contains("for clients"));
       assertThat(early.statusCode()).isEqualTo(503);
 
       server.serve(api);

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ratiskv.service.monitor.Json;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 
 /**
  * Writes JSON Lines to standard output so that an incomplete output is not valid JSON. A pipeline
@@ -30,6 +31,15 @@ public final class JsonLines implements AutoCloseable {
   public JsonLines(Shell shell) {
     this.shell = shell;
     hook = new SignalHook("kv-output-end", this::spoilIfEmpty);
+  }
+
+  /** Runs a step that precedes the output, and leaves an invalid output if that step throws. */
+  public static <T> T prepare(Shell shell, Supplier<T> step) {
+    try (JsonLines none = new JsonLines(shell)) {
+      T result = step.get();
+      none.finish();
+      return result;
+    }
   }
 
   /** Writes one line. */

@@ -65,6 +65,25 @@ public final class ReadCommands {
     boolean json;
 
     private int printed;
+    private boolean hasEscaped;
+
+    /** Replaces these characters with {@code \xNN}, and says so the first time. */
+    byte[] escape(byte[] bytes, String separators) {
+      ByteArrayOutputStream escaped = new ByteArrayOutputStream(bytes.length);
+      for (byte each : bytes) {
+        if (separators.indexOf(each) < 0) {
+          escaped.write(each);
+        } else {
+          escaped.writeBytes("\\x%02x".formatted(each).getBytes(UTF_8));
+        }
+      }
+      if (escaped.size() > bytes.length && !hasEscaped) {
+        hasEscaped = true;
+        shell.note(
+            "characters that would split a line or a key are printed as \\xNN; --json keeps them");
+      }
+      return escaped.toByteArray();
+    }
 
     void noteStale(long storeVersion) {
       shell.flush();
@@ -185,7 +204,8 @@ public final class ReadCommands {
       header = "Lists keys and their values.",
       description =
           "Prints one line per key, in key order: key, tab, value. The result is a consistent"
-              + " state, whatever its size. With --json, expiresAfterMillis is the remaining TTL.",
+              + " state, whatever its size. If keys or values may have line breaks or tabs, use --json;"
+              + " its expiresAfterMillis is the remaining TTL.",
       footer = {
         "",
         "Examples:",
@@ -197,7 +217,9 @@ public final class ReadCommands {
   public static final class ScanCommand extends PrintingCommand {
     @Mixin private Range range = new Range();
 
-    @Option(names = "--keys", description = "Print only the keys.")
+    @Option(
+        names = "--keys",
+        description = "Print only the keys. Line breaks in them are printed as \\xNN.")
     private boolean keysOnly;
 
     @Option(names = "--count", description = "Print only the number of keys.")
@@ -219,6 +241,11 @@ public final class ReadCommands {
     private @Nullable String prefix;
 
     @Override
+    protected int run() {
+      return run(json && !count ? JsonLines.prepare(shell, this::connect) : connect());
+    }
+
+    @Override
     protected int run(KvClient kv) {
       KeyRange keys = range.with(prefix);
       if (count && limit != null) {
@@ -238,7 +265,7 @@ public final class ReadCommands {
       scan = descending ? scan.descending() : scan;
       scan = keysOnly ? scan.keysOnly() : scan;
       if (!json) {
-        list(kv, scan, entry -> print(entry.key(), value(entry), entry.version()), shell::flush);
+        list(kv, scan, entry -> print(key(entry), value(entry), entry.version()), shell::flush);
         return ExitCode.DONE.number();
       }
       try (JsonLines lines = new JsonLines(shell)) {
@@ -258,6 +285,11 @@ public final class ReadCommands {
         }
         finish.run();
       }
+    }
+
+    /** A script acts on each line of a list of keys, so no line may be a part of a key. */
+    private byte[] key(Entry entry) {
+      return keysOnly ? escape(entry.key(), "\r\n") : entry.key();
     }
 
     private byte @Nullable [] value(Entry entry) {
@@ -286,7 +318,6 @@ public final class ReadCommands {
     private final CompletableFuture<Integer> end = new CompletableFuture<>();
 
     private boolean hasState;
-    private boolean hasEscaped;
 
     @Mixin private Range range = new Range();
 
@@ -351,22 +382,6 @@ public final class ReadCommands {
         super.print(
             escape(key, "\t\r\n"), value == null ? null : escape(value, "\r\n"), version, more);
       }
-    }
-
-    private byte[] escape(byte[] bytes, String separators) {
-      ByteArrayOutputStream escaped = new ByteArrayOutputStream(bytes.length);
-      for (byte each : bytes) {
-        if (separators.indexOf(each) < 0) {
-          escaped.write(each);
-        } else {
-          escaped.writeBytes("\\x%02x".formatted(each).getBytes(UTF_8));
-        }
-      }
-      if (escaped.size() > bytes.length && !hasEscaped) {
-        hasEscaped = true;
-        shell.note("line breaks, and tabs in keys, are printed as \\xNN; --json keeps them");
-      }
-      return escaped.toByteArray();
     }
 
     private <T> void emit(List<T> items, Consumer<T> each) {

@@ -31,7 +31,9 @@ final class CsvHeader {
   private long rows;
   private long firstLine;
   private @Nullable FirstRow first;
-  private boolean startsWithValueName;
+
+  /** The cell of the first row that may be the name of the values' column; empty if none. */
+  private String valueName = "";
 
   /**
    * Creates a detector for one file.
@@ -88,13 +90,20 @@ final class CsvHeader {
 
   private void checkFirst(long line, List<String> names) {
     firstLine = line;
-    startsWithValueName = names.stream().anyMatch(CsvHeader::isValueName);
+    if (isValueName(names.get(1))) {
+      valueName = names.get(1);
+    } else if (isValueName(names.get(0)) && names.get(1).chars().noneMatch(Character::isDigit)) {
+      valueName = names.get(0);
+    }
     if (names.stream().allMatch(CsvHeader::isName)) {
       throw doubtfulFirstRow();
     }
   }
 
   private void checkLater(long line, List<String> names) {
+    if (rows == 2 && valueName.contains(" ") && isValueName(names.get(1))) {
+      valueName = ""; // Phrases such as "first value" and "second value" are data.
+    }
     boolean isSecondTitle = rows == 2 && header.contains("") && names.contains("");
     if (names.equals(header)
         || isSecondTitle
@@ -116,7 +125,7 @@ final class CsvHeader {
 
   /** Applies the checks that depend on the whole file. Call it after the last row. */
   void finish() {
-    if (first != null && !first.isLikeSecond() && (startsWithValueName || first.differs())) {
+    if (first != null && !first.isLikeSecond() && (!valueName.isEmpty() || first.differs())) {
       throw doubtfulFirstRow();
     }
   }
