@@ -145,7 +145,7 @@ class PublicApiTest {
   void theFilesOfEachReleaseMatchTheirChecksums(Release release) throws Exception {
     List<String> sums = Files.readAllLines(release.file("SHA256SUMS"));
 
-    assertThat(sums).hasSizeGreaterThan(5);
+    assertThat(sums).anyMatch(line -> line.endsWith(" data.zip"));
     for (String line : sums) {
       Path file = release.file(line.substring(line.lastIndexOf(' ') + 1));
       byte[] sum = MessageDigest.getInstance("SHA-256").digest(Files.readAllBytes(file));

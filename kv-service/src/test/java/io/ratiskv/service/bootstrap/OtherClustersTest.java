@@ -184,6 +184,22 @@ class OtherClustersTest {
   }
 
   @Test
+  void aRejoinUnderAnotherNameThanTheMembersIsToldThatName() {
+    members =
+        list(EPOCH, "n1").toBuilder()
+            .addMembers(
+                ClusterMember.newBuilder()
+                    .setServer("kv-3-3fa94c21")
+                    .setEndpoint(config.self().client().toString())
+                    .setRaftEndpoint(config.self().raft().toString()))
+            .build();
+
+    assertThatThrownBy(Rejoin.asked(config, security, Duration.ofSeconds(30))::nextId)
+        .isInstanceOf(MemberDataLostException.class)
+        .hasMessageContaining("If this server is kv-3, set id");
+  }
+
+  @Test
   void aListedMemberThatNeverReceivesTheChangeGivesUp() {
     Rejoin rejoin = Rejoin.asked(config, security, Duration.ZERO);
 
