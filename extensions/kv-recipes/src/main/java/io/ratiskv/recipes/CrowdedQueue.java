@@ -5,6 +5,7 @@ import io.ratiskv.recipes.JobPage.Item;
 import io.ratiskv.recipes.JobPage.State;
 import io.ratiskv.recipes.JobScan.Area;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,7 @@ final class CrowdedQueue {
 
   private final KvClient kv;
   private final JobKeys keys;
+  private final AtomicBoolean isFinishingSweep = new AtomicBoolean();
   private volatile boolean isCrowded;
 
   /** The latest scan. Guarded by this object, as are all below. */
@@ -34,7 +36,7 @@ final class CrowdedQueue {
   /** The key that the next scan must reach. */
   private String horizon = "";
 
-  private Duration pause = FIRST_PAUSE;
+  private boolean hasSwept;
   private Deadline nextSweep = Deadline.after(Duration.ZERO);
   private String sweptTo = "";
   private int sweptKeys;
@@ -110,7 +112,8 @@ final class CrowdedQueue {
     return scan;
   }
 
-  private synchronized void replace(JobScan old) {
+  /** Starts a new scan, unless that has happened since the given one. */
+  synchronized void replace(JobScan old) {
     if (scan.number() == old.number()) {
       scan = old.next(horizon);
       horizon = "";
@@ -125,9 +128,40 @@ final class CrowdedQueue {
 
   /** Shortens a worker's wait to the sweep's next page, if delayed jobs may hide a free one. */
   synchronized Deadline untilSweep(Deadline deadline) {
-    return emptyScan == null || emptyScan.tail().isEmpty()
-        ? deadline
-        : deadline.atMost(Duration.ofNanos(nextSweep.leftNanos()));
+    return mayHideJobs() ? deadline.atMost(Duration.ofNanos(nextSweep.leftNanos())) : deadline;
+  }
+
+  private synchronized boolean mayHideJobs() {
+    return emptyScan != null && !emptyScan.tail().isEmpty();
+  }
+
+  /**
+   * Continues the first sweep without pauses, since an instance that reports no job may never be
+   * used again. Returns true at a free job; false at the end, or if another worker is doing this.
+   */
+  boolean finishFirstSweep() {
+    if (!isFinishingSweep.compareAndSet(false, true)) {
+      return false;
+    }
+    try {
+      while (hurryFirstSweep()) {
+        if (sweep()) {
+          return true;
+        }
+      }
+      return false;
+    } finally {
+      isFinishingSweep.set(false);
+    }
+  }
+
+  /** Makes the first sweep's next page due, and returns whether there is one. */
+  private synchronized boolean hurryFirstSweep() {
+    if (hasSwept || !mayHideJobs()) {
+      return false;
+    }
+    nextSweep = Deadline.after(Duration.ZERO);
+    return true;
   }
 
   /** Reads the sweep's next page if that is due, and returns whether it has a free job. */
@@ -139,7 +173,7 @@ final class CrowdedQueue {
       if (head == null || head.tail().isEmpty() || !nextSweep.isOver()) {
         return false;
       }
-      nextSweep = Deadline.after(pause);
+      pauseSweep();
       from = sweptTo;
     }
     JobPage page = JobPage.read(kv, keys, JobKeys.later(from, head.tail()), JobPage.MAX_KEYS);
@@ -158,9 +192,13 @@ final class CrowdedQueue {
           endSweep(head.keysRead() + sweptKeys);
         }
       }
-      nextSweep = Deadline.after(pause);
+      pauseSweep();
     }
     return !lastFree.isEmpty();
+  }
+
+  private void pauseSweep() {
+    nextSweep = Deadline.after(hasSwept ? LATER_PAUSE : FIRST_PAUSE);
   }
 
   private void endSweep(int queueKeys) {
@@ -169,6 +207,6 @@ final class CrowdedQueue {
     }
     sweptTo = "";
     sweptKeys = 0;
-    pause = LATER_PAUSE;
+    hasSwept = true;
   }
 }

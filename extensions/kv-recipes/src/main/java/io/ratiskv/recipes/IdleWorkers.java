@@ -52,6 +52,14 @@ final class IdleWorkers {
 
   /** Claims a job; null if there is none before the deadline. */
   @Nullable Claim take(Deadline deadline) throws InterruptedException {
+    Claim claim = takeBefore(deadline);
+    while (claim == null && crowd.finishFirstSweep()) {
+      claim = claims.get().claim();
+    }
+    return claim;
+  }
+
+  private @Nullable Claim takeBefore(Deadline deadline) throws InterruptedException {
     Attempt attempt = isWatching && !deadline.isOver() ? null : claims.get();
     if (attempt != null && (attempt.claim() != null || deadline.isOver())) {
       return attempt.claim();

@@ -67,7 +67,7 @@ record JobPage(List<Item> items, String end, boolean isLast, long version) {
       version = Math.max(version, entry.version());
     }
     boolean isLast = entries.size() < size;
-    if (!isLast && jobIndex > 0 && last.startsWith(job)) {
+    if (!isLast && !beforeJob.equals(after) && last.startsWith(job)) {
       // The last job's claim may follow this page, so the next page starts with that job.
       return new JobPage(items.subList(0, jobIndex), beforeJob, false, version);
     }

@@ -178,7 +178,8 @@ public final class KvWorkQueue {
 
   /**
    * Takes the next job if one is available within the timeout. Each call to the cluster can take up
-   * to the client's timeout in addition.
+   * to the client's timeout in addition. Before an instance first returns no job from a queue with
+   * thousands of delayed jobs, it reads all their keys, which can also exceed the timeout.
    *
    * @param timeout zero or negative to take a job only if one is free now
    */
