@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The state of a Redis connection: client name, protocol version and open transaction. */
 final class Session {
-  /** The most conditions and operations that a transaction can have at every feature level. */
+  /** The most conditions and operations of the transaction that runs a MULTI. */
   private static final int MAX_PARTS = 1024;
 
   /**

@@ -72,7 +72,7 @@ final class UnfinishedUpgrade implements ProcessSetting {
             "disk-lost-upgraded",
             cluster,
             random -> {
-              // The old member stays, or the others could raise the feature level beyond its own.
+              // The old member stays, so that the upgrade remains unfinished.
               List<ServerProcess> upgraded =
                   cluster.processes().allBut(cluster.processes().get(OLD));
               int lost = random.nextInt(2);

@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  * <p>The order depends only on the set of lines, because an {@link UndoPosition} refers to it.
  */
 final class UndoSteps {
-  /** The conditions and operations that a transaction may have at every feature level. */
+  /** The conditions and operations of one step. The stored progress of an undo depends on it. */
   private static final int MAX_PARTS = 1024;
 
   private static final int MAX_BYTES = Limits.MAX_BATCH_BYTES - Limits.MAX_KEY_BYTES;
