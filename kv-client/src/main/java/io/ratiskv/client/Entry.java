@@ -89,7 +89,7 @@ public final class Entry {
 
   /**
    * Returns whether the key's expiry is known. A client's scan reports it, but a transaction, a
-   * mirror or a watch does not.
+   * read view, a mirror or a watch does not.
    */
   public boolean isExpiryKnown() {
     return expiresAfterMillis != UNKNOWN_EXPIRY;

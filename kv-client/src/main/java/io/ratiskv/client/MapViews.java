@@ -73,8 +73,8 @@ final class MapViews {
       map.clear();
     }
 
-    /** Returns what stands for an element in {@link MapViews#memberOf}. */
-    abstract @Nullable Object asEncoded(@Nullable Object element);
+    /** Returns the test for membership of this view's elements; see {@link MapViews#memberOf}. */
+    abstract Predicate<T> isIn(Collection<?> elements);
 
     /** Adds the removal of an element to a batch. */
     abstract void removeIn(MapBatch batch, Object element);
@@ -83,7 +83,7 @@ final class MapViews {
     @Override
     public boolean removeAll(Collection<?> elements) {
       if (elements.size() >= size()) {
-        return removeIf(memberOf(elements, this::asEncoded));
+        return removeIf(isIn(elements));
       }
       try (MapBatch batch = store.batch(Expiry.never())) {
         elements.forEach(element -> removeIn(batch, element));
@@ -93,7 +93,7 @@ final class MapViews {
 
     @Override
     public boolean retainAll(Collection<?> elements) {
-      return removeIf(memberOf(elements, this::asEncoded).negate());
+      return removeIf(isIn(elements).negate());
     }
 
     @Override
@@ -113,8 +113,13 @@ final class MapViews {
     }
 
     @Override
-    @Nullable Object asEncoded(@Nullable Object key) {
-      return store.keyAsEncoded(key);
+    Predicate<K> isIn(Collection<?> keys) {
+      Predicate<Object> byEncoding = memberOf(keys, store::keyAsEncoded);
+      // That test iterates, and the collection may be the key set of a huge map.
+      return key ->
+          Objects.equals(key, store.decodeKey(store.encodeKey(key)))
+              ? keys.contains(key)
+              : byEncoding.test(key);
     }
 
     @Override
@@ -162,7 +167,11 @@ final class MapViews {
     }
 
     @Override
-    @Nullable Object asEncoded(@Nullable Object object) {
+    Predicate<Map.Entry<K, V>> isIn(Collection<?> entries) {
+      return memberOf(entries, this::asEncoded)::test;
+    }
+
+    private @Nullable Object asEncoded(@Nullable Object object) {
       if (!(object instanceof Map.Entry<?, ?> entry)) {
         return null;
       }

@@ -1,5 +1,6 @@
 package io.ratiskv.json;
 
+import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.toSet;
 
 import io.ratiskv.internal.KeyText;
@@ -45,7 +46,9 @@ final class JsonMerge {
   private final IdentityHashMap<Map<?, ?>, Map<Object, @Nullable Object>> candidates =
       new IdentityHashMap<>();
 
+  /** The objects with unknown properties that have no successor in the update yet. */
   private final IdentityHashMap<Object, Unknown> inKnown = new IdentityHashMap<>();
+
   private final IdentityHashMap<Map<?, ?>, Unknown> inUpdate = new IdentityHashMap<>();
 
   JsonMerge(JsonTrees trees, List<Property> unknown) {
@@ -66,6 +69,7 @@ final class JsonMerge {
     confirmCandidates(inspect(knownTree, candidates.keySet()));
     Object updateTree = trees.parse(update);
     follow(knownTree, updateTree);
+    rejectMoves(knownTree, updateTree);
     if (inUpdate.isEmpty()) {
       return update;
     }
@@ -129,7 +133,7 @@ final class JsonMerge {
   /** Finds the objects of the update that succeed those with unknown properties. */
   private void follow(@Nullable Object known, @Nullable Object update) {
     if (known instanceof Map<?, ?> before && update instanceof Map<?, ?> after) {
-      Unknown unknown = inKnown.get(before);
+      Unknown unknown = inKnown.remove(before);
       if (unknown != null) {
         inUpdate.put(after, unknown);
       }
@@ -147,16 +151,47 @@ final class JsonMerge {
     }
   }
 
+  /**
+   * Throws if a removed object with unknown properties reappears elsewhere. It may have moved, or
+   * be another object that must not inherit them.
+   */
+  private void rejectMoves(@Nullable Object known, @Nullable Object update) {
+    if (inKnown.isEmpty()) {
+      return;
+    }
+    Map<Object, Integer> newCopies = new HashMap<>();
+    inKnown.keySet().forEach(removed -> newCopies.merge(removed, 1, Integer::sum));
+    countCopies(known, -1, newCopies);
+    countCopies(update, 1, newCopies);
+    newCopies.forEach(
+        (removed, copies) -> {
+          if (copies > 0) {
+            throw cannotKeep(
+                requireNonNull(anyUnknownIn(removed)),
+                "the update removes its object, and adds an equal one in another place");
+          }
+        });
+  }
+
+  private static void countCopies(@Nullable Object tree, int sign, Map<Object, Integer> counts) {
+    if (tree instanceof Map) {
+      counts.computeIfPresent(tree, (object, count) -> count + sign);
+    }
+    childrenOf(tree).forEach(child -> countCopies(child, sign, counts));
+  }
+
+  private static Collection<?> childrenOf(@Nullable Object tree) {
+    return tree instanceof Map<?, ?> object
+        ? object.values()
+        : tree instanceof List<?> array ? array : List.of();
+  }
+
   private @Nullable Property anyUnknownIn(@Nullable Object known) {
     Unknown unknown = inKnown.get(known);
     if (unknown != null) {
       return new Property(unknown.owner(), "" + unknown.values().keySet().iterator().next());
     }
-    Collection<?> children =
-        known instanceof Map<?, ?> object
-            ? object.values()
-            : known instanceof List<?> array ? array : List.of();
-    for (Object child : children) {
+    for (Object child : childrenOf(known)) {
       Property property = anyUnknownIn(child);
       if (property != null) {
         return property;

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.ratiskv.json.Jackson3Codec;
 import java.time.Duration;
+import java.util.AbstractSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -221,6 +223,30 @@ class MapUpdatesTest {
 
     KvMap<byte[], byte[]> raw = KvMap.of(KV, prefix, Codec.bytes(), Codec.bytes());
     assertThat(raw.keySet().retainAll(List.copyOf(raw.keySet()))).isFalse();
+  }
+
+  @Test
+  void retainAllDoesNotIterateOverKeysThatHaveEquals() {
+    old.putAll(Map.of("a", six, "b", six));
+    Set<String> huge =
+        new AbstractSet<>() {
+          @Override
+          public boolean contains(Object key) {
+            return key.equals("a");
+          }
+
+          @Override
+          public int size() {
+            return Integer.MAX_VALUE;
+          }
+
+          @Override
+          public Iterator<String> iterator() {
+            throw new AssertionError("the whole set was read");
+          }
+        };
+    old.keySet().retainAll(huge);
+    assertThat(old).containsOnlyKeys("a");
   }
 
   @Test

@@ -18,8 +18,10 @@ import io.ratiskv.client.Codec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.json.JsonMapper;
@@ -70,6 +72,16 @@ class JsonUpdatesTest {
       return cents < 0 ? "overdrawn" : null;
     }
   }
+
+  record Cart(List<Line> open, List<Line> bought) {}
+
+  record Name(String text) {
+    public String getInitial() {
+      return text.substring(0, 1);
+    }
+  }
+
+  record Names(Set<Name> names) {}
 
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
   @JsonSubTypes({
@@ -193,6 +205,31 @@ class JsonUpdatesTest {
   }
 
   @Test
+  void aComputedPropertyAloneNeverPreventsAnUpdate() {
+    String anna = "{'text':'anna','initial':'a'}";
+    assertUpdate(Name.class, "{'initial':'?'}", new Name("anna"), anna);
+    assertUpdate(
+        Names.class,
+        "{'names':[%1$s,%1$s]}".formatted(anna),
+        new Names(Set.of(new Name("anna"))),
+        "{'names':[%s]}".formatted(anna));
+  }
+
+  @Test
+  void movingAnObjectWithUnknownPropertiesIsRejected() {
+    Line tea = new Line("tea");
+    assertRejected(
+        Shelf.class, "{'lines':{'1':{'item':'tea','off':1}}}", new Shelf(Map.of(2, tea)), "off");
+    String cart = "{'open':[{'item':'tea','off':1}],'bought':[{'item':'tea'}]}";
+    assertRejected(Cart.class, cart, new Cart(List.of(), List.of(tea, tea)), "off");
+    assertUpdate(
+        Cart.class,
+        cart,
+        new Cart(List.of(), List.of(tea)),
+        "{'open':[],'bought':[{'item':'tea'}]}");
+  }
+
+  @Test
   void aKnownPropertyTakesItsNewFormEvenIfItIsUnchanged() {
     assertUpdate(
         Weight.class,
@@ -302,6 +339,23 @@ class JsonUpdatesTest {
             });
     assertThat(updates.encode(new Line("x"), json("{ 'item' : '\\':{[\\\\' }")))
         .isEqualTo(json("{'item':'x'}"));
+  }
+
+  @Test
+  void anUpdateThatAddsAnElementDoesNotCopyTheMapper() {
+    Codec<Order> codec = Jackson2Codec.of(JACKSON_2, Order.class);
+    AtomicInteger copies = new AtomicInteger();
+    JsonUpdates<Order> updates =
+        new JsonUpdates<>(
+            codec,
+            () -> {
+              copies.incrementAndGet();
+              return new Jackson2Trees(JACKSON_2, JACKSON_2.constructType(Order.class));
+            });
+    Order order = new Order(false, List.of(new Line("tea")));
+    assertThat(updates.encode(order, json("{'paid':false,'lines':[]}")))
+        .isEqualTo(codec.encode(order));
+    assertThat(copies).hasValue(0);
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.ratiskv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.cli.connection.Endpoints;
@@ -274,6 +275,17 @@ class DataCommandsTest {
     assertThat(kv("expire", "k", "--ttl", "1ms").exitCode()).isZero();
     await().until(() -> kv("get", "k").exitCode() == 1);
     assertThat(kv("expire", "k", "--ttl", "1s")).isEqualTo(new Result(1, "", "no such key: k\n"));
+  }
+
+  @Test
+  void aStaleScanReportsTheTtlButAStaleGetDoesNotKnowIt() {
+    kv("put", "k", "v", "--ttl", "1h");
+    assertThat(kv("scan", "--stale", "--json").out()).contains("expiresAfterMillis");
+    assertThat(kv("get", "k", "--stale", "--json").out()).endsWith("\"value\":\"v\"}\n");
+    try (KvClient client =
+        KvClient.builder().endpoints(environment.get(Endpoints.VARIABLE)).build()) {
+      assertThatIllegalStateException().isThrownBy(client.stale().get("k").value()::expiresAfter);
+    }
   }
 
   @Test

@@ -166,7 +166,7 @@ public final class ReadCommands {
             key.getBytes(UTF_8),
             value,
             result.version(),
-            object -> putExpiry(object, result.expiresAfter()));
+            object -> putExpiry(object, stale ? Optional.empty() : result.expiresAfter()));
       } else {
         shell.out().writeBytes(value);
         if (shell.outputIsTerminal() && (value.length == 0 || value[value.length - 1] != '\n')) {
