@@ -98,7 +98,7 @@ class DataLimitTest {
                 assertThat(refused.outcome()).isEqualTo(Outcome.NOT_APPLIED);
                 assertThat(refused)
                     .hasMessage(
-                        "Store is full: 1.15 MiB needed, limit 976.56 KiB. Delete keys, raise max-data, or free disk space if 'kv status' reports a full disk. [NOT_APPLIED]");
+                        "Store is full: 1.15 MiB needed, limit 976.56 KiB. Delete keys, or raise max-data and, with the memory engine, -Xmx on each server. Free disk space if 'kv status' reports a full disk. [NOT_APPLIED]");
                 assertThat(refused.limit()).isEqualTo(LIMIT);
               });
       assertThatThrownBy(() -> kv.append("a", LARGE)).isInstanceOf(LimitExceededException.class);
@@ -142,7 +142,7 @@ class DataLimitTest {
     }
     Map<String, String> environment = Map.of(Endpoints.VARIABLE, endpoint);
     assertThat(Run.kv(environment, new byte[0], "status").out())
-        .contains("n1 is almost full: 900303 of 1000000 bytes");
+        .contains("n1 is almost full: 900303 of 1000000 bytes", "and -Xmx on each server");
   }
 
   @Test
