@@ -128,7 +128,7 @@ class DropDamagedTest {
 
     Run run = fork("--from", early.toString());
 
-    assertThat(run.err()).contains("lacks acknowledged writes", "ignores --join");
+    assertThat(run.err()).contains("lacks acknowledged writes", "revive the old cluster");
     assertThat(forkedWords(Engine.MEMORY)).isEqualTo("FIRST SECOND THIRD FOURTH FIFTH ");
   }
 

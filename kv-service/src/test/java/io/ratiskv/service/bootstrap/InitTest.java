@@ -1,5 +1,6 @@
 package io.ratiskv.service.bootstrap;
 
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -93,6 +94,35 @@ class InitTest {
       n2.state = stateOfN2().setMember(true).putAllInitialMembers(founders).build();
 
       assertThat(start.get(60, TimeUnit.SECONDS).initialMembers()).isEqualTo(founders);
+    }
+  }
+
+  @Test
+  void aWaitingServerWritesNothingToAVolumeThatIsMountedLate(@TempDir Path volume)
+      throws Exception {
+    ServerConfig former = ServerConfig.builder("c", "n1", List.of(onLoopback), volume).build();
+    Incarnation member;
+    try (DataDirectory data = DataDirectory.open(volume, ServersSetting.identity(former))) {
+      member = data.incarnation().asJoined(7);
+      data.update(member);
+    }
+    try (StubPeer n2 = new StubPeer("n2")) {
+      BootstrapState.Builder state = stateOfN2();
+      Stream.of(onNetwork, n2.member).forEach(each -> state.addMembers(each.toString()));
+      n2.state = state.build();
+      Future<Incarnation> start = firstStart(config(onNetwork, n2.member));
+      awaitInitAdvice();
+      Map<String, String> founders =
+          Map.of("n1", Incarnation.of(directory).orElseThrow().number(), "n2", "2");
+
+      String identity = "identity.properties";
+      Files.move(volume.resolve(identity), directory.resolve(identity), ATOMIC_MOVE);
+      n2.state = stateOfN2().setMember(true).putAllInitialMembers(founders).build();
+
+      await().until(start::isDone);
+      assertThat(Incarnation.of(directory)).contains(member);
+      assertThat(directory.resolve("raft")).isEmptyDirectory();
+      assertThatThrownBy(start::get).hasMessageContaining("Start the server again");
     }
   }
 

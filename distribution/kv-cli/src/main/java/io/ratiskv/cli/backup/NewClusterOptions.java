@@ -127,7 +127,7 @@ final class NewClusterOptions {
             + " cluster from the old one");
     shell.note(
         "if a host of the old cluster is to join the new one, move its old data elsewhere first."
-            + " A server with data ignores --join, and can revive the old cluster");
+            + " Servers that start with that data can revive the old cluster");
   }
 
   private void checkClock(long dataVersion) throws IOException {
