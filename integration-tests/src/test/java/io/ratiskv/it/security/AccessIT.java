@@ -195,6 +195,26 @@ class AccessIT {
   }
 
   @Test
+  void aMonitorGetsNoKeyAndNoBackupFromAnyServer() throws IOException {
+    Tls tls = files.client(files.clients, "monitor", "probe");
+    try (KvClient kv = servers.client(tls);
+        KvAdmin admin = servers.admin(tls)) {
+      assertDenied(() -> kv.stale().get("shared/1"));
+      for (ServerProcess server : servers.all()) {
+        assertThat(admin.status(server.endpoint()).server()).isEqualTo(server.id());
+        assertThatThrownBy(() -> admin.backup(server.endpoint(), OutputStream.nullOutputStream()))
+            .isInstanceOf(AccessDeniedException.class);
+        int port = servers.httpPort(server);
+        assertThat(http(port, "GET /cluster", "probe")).startsWith("HTTP/1.1 200 ");
+        for (String request :
+            List.of("GET /kv/shared/1", "PUT /kv/shared/1", "GET /kv/", "GET /kv/?watch")) {
+          assertThat(http(port, request, "probe")).startsWith("HTTP/1.1 403 ");
+        }
+      }
+    }
+  }
+
+  @Test
   void aClientWatchesTheKeysThatItMayRead() throws IOException {
     try (KvClient kv = client("client", "billing")) {
       kv.put("shared/watched", "x");

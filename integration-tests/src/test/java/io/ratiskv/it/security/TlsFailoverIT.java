@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ratiskv.cli.x509.Authority;
 import io.ratiskv.client.AccessDeniedException;
 import io.ratiskv.client.CallListener;
+import io.ratiskv.client.Firewall;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.LabNetwork;
@@ -119,6 +120,49 @@ class TlsFailoverIT {
         "the lease is renewed or lost", () -> renewals.get() >= goal || !lease.isHeld());
     assertThat(lease.isHeld()).isTrue();
     mirror.awaitVersion(kv.put("key", "after").version());
+  }
+
+  /** Removing a CA ends the same connections as the expiry of all old certificates does. */
+  @Test
+  void aChangeOfAllCasCostsNoLeaseEvenThroughARelay() throws IOException {
+    Authority next = Authority.create("next");
+    files.trust("own-ca", files.peers, next);
+    files.trust("peers-ca", files.peers, next);
+    files.trust("clients-ca", files.clients, next);
+    ServerProcess leader = servers.leader();
+    String relay =
+        servers.all().stream().filter(each -> each != leader).findAny().orElseThrow().endpoint();
+    try (KvClient relayed =
+            Firewall.around(KvClient.builder(), files.tls("writer"), to -> !to.equals(relay))
+                .endpoints(relay)
+                .timeout(Eventually.TIMEOUT)
+                .build();
+        Lease relayedLease = relayed.lease(Duration.ofSeconds(6));
+        Mirror mirror = relayed.mirror(KeyRange.prefix("key"))) {
+      Lease lease = kv.lease(Duration.ofSeconds(6));
+      files.certify(next, "client", "writer");
+      for (ServerProcess server : servers.all()) {
+        files.certify(next, "peer", server.id());
+      }
+      for (ServerProcess server : servers.all()) {
+        Eventually.until(
+            "the server shows its new certificate",
+            () ->
+                Wire.shownTo(server.clientPort(), files.path("ops.crt"), files.path("ops.key"))
+                    .getIssuerX500Principal()
+                    .equals(next.own().certificate().getSubjectX500Principal()));
+      }
+
+      files.trust("peers-ca", next);
+      files.trust("clients-ca", next);
+
+      int goal = renewals.get() + 6;
+      Eventually.until(
+          "the lease is renewed or lost", () -> renewals.get() >= goal || !lease.isHeld());
+      assertThat(lease.isHeld()).isTrue();
+      assertThat(relayedLease.isHeld()).isTrue();
+      mirror.awaitVersion(kv.put("key", "after").version());
+    }
   }
 
   @Test

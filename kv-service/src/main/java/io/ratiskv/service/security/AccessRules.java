@@ -10,9 +10,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -96,6 +98,7 @@ public final class AccessRules {
   public static AccessRules parse(List<String> lines) {
     List<Rule> rules = new ArrayList<>();
     NavigableMap<ByteString, Integer> linesOfNames = new TreeMap<>(Grants.KEY_ORDER);
+    Map<Rule, Integer> linesOfRules = new LinkedHashMap<>();
     int count = 0;
     for (int i = 0; i < lines.size(); i++) {
       String line = TypedText.strip(lines.get(i));
@@ -106,7 +109,10 @@ public final class AccessRules {
         throw new IllegalArgumentException("more than " + MAX_RULES + " rules");
       }
       try {
-        rules.addAll(Rule.parse(TypedText.check(line)));
+        for (Rule rule : Rule.parse(TypedText.check(line))) {
+          rules.add(rule);
+          linesOfRules.putIfAbsent(rule, i + 1);
+        }
       } catch (IllegalArgumentException e) {
         throw new IllegalArgumentException("line " + (i + 1) + ": " + e.getMessage(), e);
       }
@@ -116,6 +122,7 @@ public final class AccessRules {
       }
     }
     checkNamesAreApart(linesOfNames);
+    checkNamesClaimNothing(linesOfRules);
     return new AccessRules(rules);
   }
 
@@ -139,6 +146,38 @@ public final class AccessRules {
             }
           }
         });
+  }
+
+  /**
+   * Rejects a pair such as <code>t/{name}/</code> and {@code t/shared/}, which would give the
+   * principal "shared" the keys of others, unless a rule for that principal confirms this. A rule
+   * that only lets one principal read does not make the keys its own.
+   *
+   * @param lines the line of each rule
+   */
+  private static void checkNamesClaimNothing(Map<Rule, Integer> lines) {
+    List<Rule> forAllNames = lines.keySet().stream().filter(Rule::variesByCaller).toList();
+    Set<Map.Entry<Principal, ByteString>> confirmed =
+        lines.keySet().stream()
+            .map(rule -> Map.entry(rule.grantee(), rule.prefix(rule.grantee())))
+            .collect(Collectors.toSet());
+    for (Rule fixed : lines.keySet()) {
+      String grantee = fixed.grantee().name();
+      if (fixed.variesByCaller()
+          || (fixed.action() == Action.READ && !grantee.equals(Rule.ANY_NAME))) {
+        continue;
+      }
+      for (Rule named : forAllNames) {
+        Principal claimant = named.claimantOf(fixed.prefix(fixed.grantee()));
+        if (claimant != null
+            && !claimant.name().equals(grantee)
+            && !confirmed.contains(Map.entry(claimant, named.prefix(claimant)))) {
+          throw new IllegalArgumentException(
+              "line %d: line %d would give keys with this prefix to %s too. Move the prefix, or confirm this with a copy of line %2$d that names %3$s"
+                  .formatted(lines.get(fixed), lines.get(named), claimant));
+        }
+      }
+    }
   }
 
   /** Returns a 48-bit hash of the rules, which ignores their order, comments and spacing. */

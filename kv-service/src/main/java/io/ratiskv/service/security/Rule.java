@@ -112,6 +112,30 @@ record Rule(Principal grantee, Action action, ByteString head, @Nullable ByteStr
     }
   }
 
+  /** Returns whether this rule grants each name of its role a different prefix. */
+  boolean variesByCaller() {
+    return tail != null && grantee.name().equals(ANY_NAME);
+  }
+
+  /**
+   * Returns the only principal to which this rule grants keys with a prefix; null if there is none,
+   * or if the prefix spans many names. Requires {@link #variesByCaller}.
+   */
+  @Nullable Principal claimantOf(ByteString other) {
+    if (!other.startsWith(head)) {
+      return null;
+    }
+    int end = head.size();
+    while (end < other.size() && isInNames(other.byteAt(end))) {
+      end++;
+    }
+    Principal caller =
+        new Principal(grantee.role(), other.substring(head.size(), end).toStringUtf8());
+    ByteString own = prefix(caller);
+    boolean overlaps = other.startsWith(own) || (end < other.size() && own.startsWith(other));
+    return overlaps && Principal.isName(caller.name()) ? caller : null;
+  }
+
   /** Returns the prefix that this rule grants to a caller. */
   ByteString prefix(Principal caller) {
     return tail == null ? head : head.concat(ByteString.copyFromUtf8(caller.name())).concat(tail);

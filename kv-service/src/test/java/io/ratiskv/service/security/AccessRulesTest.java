@@ -224,6 +224,43 @@ class AccessRulesTest {
   }
 
   @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "client/ops read,write t/shared/",
+        "client/ops write t/shared/data/2027/",
+        "client/* read t/shared/",
+        "read-only/* read t/shared/data/",
+        "client/* write t/shared/da open-ended"
+      })
+  void aNameGetsThePrefixOfOthersOnlyIfARuleConfirmsIt(String other) {
+    String tenants = "client/* read,write t/{name}/data/";
+    assertThatThrownBy(() -> rules(tenants, other))
+        .hasMessageStartingWith("line 2: line 1 would give keys with this prefix to client/shared");
+
+    AccessRules confirmed = rules(tenants, other, "client/shared read,write t/{name}/data/");
+    Principal shared = new Principal(Role.CLIENT, "shared");
+    assertThat(may(confirmed, shared, Action.WRITE, "t/shared/data/k")).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "client/auditor read t/other/",
+        "client/other read,write t/other/logs/",
+        "client/ops read,write *",
+        "client/ops read,write t/",
+        "client/ops read,write t/eu-",
+        "client/* read,write t/@shared/",
+        "client/* read,write t/shared#",
+        "client/* read public/"
+      })
+  void aRuleThatGivesNoNameThePrefixOfOthersNeedsNoConfirmation(String other) {
+    AccessRules rules = rules("client/* read,write t/{name}/", other);
+
+    assertThat(may(rules, OTHER, Action.WRITE, "t/other/k")).isTrue();
+  }
+
+  @ParameterizedTest
   @ValueSource(strings = {"orders/acme", "orders/b42", "café", "a%2520", "{name}/orders"})
   void aPrefixThatEndsInALetterOrDigitMustBeMarkedAsOpenEnded(String prefix) {
     assertThatThrownBy(() -> rules("client/* read " + prefix))
@@ -270,7 +307,7 @@ class AccessRulesTest {
     assertThat(
             Stream.of(
                     rules("client/a read a/", "client/* read {name}/"),
-                    rules("client/b read,write a/", "client/* read {name}/"),
+                    rules("client/b read,write b/", "client/* read {name}/"),
                     rules("client/a read,write a/", "read-only/* read {name}/"),
                     rules("client/a read,write a/", "client/* read /"),
                     rules(),
