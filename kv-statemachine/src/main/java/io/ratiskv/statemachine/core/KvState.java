@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <h2>Threads</h2>
  *
  * One thread applies entries, calls {@link #prefetch}, {@link #get}, {@link #lookUp} and {@link
- * #walk}, and takes snapshots. Any thread may call the other methods. While an entry is being
+ * #freeze}, and takes snapshots. Any thread may call the other methods. While an entry is being
  * applied, their results may already include some of its commands.
  */
 public final class KvState {
@@ -279,7 +279,7 @@ public final class KvState {
 
   /**
    * Returns the cluster time at which a value is deleted: {@link Long#MAX_VALUE} if it never
-   * expires, 0 if it comes from a {@link #walk} and its lease has ended since.
+   * expires, 0 if it comes from a {@link #freeze} and its lease has ended since.
    */
   public long expiryMillis(Value value) {
     return store.expiries().deadlineMillis(value.expiry());
@@ -417,8 +417,8 @@ public final class KvState {
 
   /**
    * Returns the total size of the entries that were overwritten, deleted or moved to disk since
-   * this object was created, in bytes. Its growth since a {@link #walk} started bounds what that
-   * walk retains.
+   * this object was created, in bytes. Its growth since a {@link #freeze} bounds what that view
+   * retains.
    */
   public long replacedBytes() {
     return store.replacedBytes();

@@ -1,6 +1,5 @@
 package io.ratiskv.cli.connection;
 
-
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.client.DeadlineExceededException;
 import io.ratiskv.client.KvException;
