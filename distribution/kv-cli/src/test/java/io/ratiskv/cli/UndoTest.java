@@ -326,6 +326,46 @@ class UndoTest {
   }
 
   @Test
+  void aTtlThatAnotherClientHasChangedBlocksTheUndoButThatOfTheWriterDoesNot(TestCluster cluster) {
+    put("own", "1", "revoked", "2");
+    beginDamage();
+    put("own", "0", "revoked", "0");
+    kv.expire(prefix + "own", Expiry.after(Duration.ofHours(1)));
+    try (KvClient other = cluster.client().build()) {
+      other.expire(prefix + "revoked", Expiry.after(Duration.ofHours(1)));
+    }
+    String damage = damage();
+
+    Run blocked = undo(damage);
+    assertThat(blocked.exitCode()).isEqualTo(9);
+    assertThat(blocked.out())
+        .contains("revoked  (a later call changed its TTL)", "1 changed since");
+    assertThat(undo(damage, "--skip-changed").exitCode()).isZero();
+    assertThat(contents()).isEqualTo("own=1 revoked=0");
+    assertThat(kv.get(prefix + "revoked").expiresAfter()).isPresent();
+  }
+
+  @Test
+  void aKeyThatWasDeletedAgainBlocksTheUndoBeyondTheWatchHistoryUnlessTheFileHasAllItsLines() {
+    put("job", "1");
+    beginDamage();
+    kv.delete(prefix + "job");
+    put("job", "2");
+    kv.delete(prefix + "job");
+    for (int i = 0; i < 20; i++) {
+      kv.put(prefix + "job/large", "x".repeat(1 << 19));
+    }
+    List<String> lines = damage("--compact").lines().limit(3).toList();
+
+    Run blocked = undo(lines.get(0));
+    assertThat(blocked.exitCode()).isEqualTo(9);
+    assertThat(blocked.out()).contains("job  (created and deleted again)");
+    Run whole = undo(String.join("\n", lines));
+    assertThat(whole.out()).isEqualTo("1 key restored\n");
+    assertThat(whole.err()).contains("watch-history does not reach back");
+  }
+
+  @Test
   void aBackupWithWrongTlsSettingsEndsInsteadOfWaiting(@TempDir Path other) {
     Run.kv("certificate", "--folder=" + other, "admin", "alice");
 

@@ -12,7 +12,6 @@ import io.ratiskv.statemachine.core.decode.EntryDecoder;
 import io.ratiskv.statemachine.core.decode.MalformedException;
 import io.ratiskv.statemachine.core.decode.ReplayRules;
 import io.ratiskv.statemachine.core.map.Bytes;
-import io.ratiskv.statemachine.core.map.Expiry;
 import io.ratiskv.statemachine.core.map.FrozenValues;
 import io.ratiskv.statemachine.core.map.Lookup;
 import io.ratiskv.statemachine.core.map.Value;
@@ -21,7 +20,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
@@ -321,10 +320,10 @@ public final class KvState {
   }
 
   /**
-   * Sets the listener for each TTL or lease that a key gets, which {@link #history} omits. It is
-   * called on the applying thread, even if the operation is then rolled back, and must not throw.
+   * Sets the listener for each TTL or lease that a key gets or loses, which {@link #history} omits.
+   * It receives the key and its new value on the applying thread, and must not throw.
    */
-  public void onExpirySet(Consumer<Expiry> listener) {
+  public void onExpirySet(BiConsumer<Bytes, Value> listener) {
     store.onExpirySet(listener);
   }
 

@@ -12,7 +12,8 @@ import io.ratiskv.statemachine.core.map.Values;
 import io.ratiskv.statemachine.core.watch.ChangeHistory;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.Objects;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +29,7 @@ public final class Store {
   private final ChangeHistory history;
   private final RetainedValues retained = new RetainedValues(this);
 
-  private Consumer<Expiry> expiryListener = expiry -> {};
+  private BiConsumer<Bytes, Value> expiryListener = (key, value) -> {};
 
   /** The undo log of the open transaction; null if there is none. */
   private @Nullable List<Change> changes;
@@ -130,14 +131,11 @@ public final class Store {
     if (old != null) {
       Value now = old.withExpiry(expiry);
       record(key, now, replace(key, now), 0);
-      if (expiry != null) {
-        expiryListener.accept(expiry);
-      }
     }
     return old != null;
   }
 
-  void onExpirySet(Consumer<Expiry> listener) {
+  void onExpirySet(BiConsumer<Bytes, Value> listener) {
     expiryListener = listener;
   }
 
@@ -256,6 +254,8 @@ public final class Store {
     countRetained(key, now, old);
     if (version > 0) {
       history.add(key, now, old, version, false);
+    } else if (now != null && old != null && !Objects.equals(now.expiry(), old.expiry())) {
+      expiryListener.accept(key, now);
     }
   }
 

@@ -63,7 +63,7 @@ final class AuthorFilter implements History.ExpiryListener {
     }
   }
 
-  private boolean isAuthor(PastChange.Origin origin) {
+  boolean isAuthor(PastChange.Origin origin) {
     return who.equals(origin.principal()) || who.equals(Long.toString(origin.session()));
   }
 

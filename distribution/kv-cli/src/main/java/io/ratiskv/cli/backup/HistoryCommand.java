@@ -8,8 +8,10 @@ import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.continuous.History;
 import io.ratiskv.cli.continuous.PastChange;
 import io.ratiskv.cli.continuous.Point;
+import io.ratiskv.cli.continuous.PointException;
 import io.ratiskv.cli.continuous.ReplayOptions;
 import io.ratiskv.statemachine.runtime.LongSteps;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -73,7 +75,11 @@ public final class HistoryCommand implements Callable<Integer> {
               + " and the expiry of the values that they wrote, unless another client caused it.")
   private @Nullable String by;
 
-  @Option(names = "--json", description = "Print JSON Lines, which 'kv undo' reads.")
+  @Option(
+      names = "--json",
+      description =
+          "Print JSON Lines, which 'kv undo' reads. They appear once the log is read to its end,"
+              + " because they mark later writes.")
   private boolean json;
 
   @Option(
@@ -100,19 +106,21 @@ public final class HistoryCommand implements Callable<Integer> {
           ExitCode.USAGE, "--since is " + since + ", which is after --until, " + until);
     }
     AuthorFilter author = by == null ? null : new AuthorFilter(by);
-    History.Result result =
-        OfflineReport.run(
-            "the history is incomplete",
-            () ->
-                new History(
-                        PastStates.open(directory),
-                        PastStates.keys(prefix),
-                        since,
-                        until,
-                        change -> print(change, author),
-                        shell::note)
-                    .onExpirySet(author)
-                    .run(replay.storage(), new LongSteps(shell::note)));
+    History.Result result;
+    try (HeldLines held = json || compact ? new HeldLines(author) : null) {
+      try {
+        result = OfflineReport.run("the history is incomplete", () -> replay(author, held));
+      } catch (CommandException e) {
+        // The lines before a corrupt record are valid.
+        if (held != null && e.getCause() instanceof PointException) {
+          held.release(this::print);
+        }
+        throw e;
+      }
+      if (held != null) {
+        held.release(this::print);
+      }
+    }
     shell.flush();
     if (printed == 0) {
       shell.note("no change matches");
@@ -124,12 +132,34 @@ public final class HistoryCommand implements Callable<Integer> {
     return (result.gaps().isEmpty() ? ExitCode.DONE : ExitCode.DATA_UNUSABLE).number();
   }
 
-  private void print(PastChange change, @Nullable AuthorFilter author) {
-    if (author != null && !author.selects(change)) {
-      return;
+  private History.Result replay(@Nullable AuthorFilter author, @Nullable HeldLines held)
+      throws IOException {
+    return new History(
+            PastStates.open(directory),
+            PastStates.keys(prefix),
+            since,
+            until,
+            change -> take(change, author, held),
+            shell::note)
+        .onExpirySet(author)
+        .withSequel(held)
+        .run(replay.storage(), new LongSteps(shell::note));
+  }
+
+  private void take(PastChange change, @Nullable AuthorFilter author, @Nullable HeldLines held) {
+    boolean isSelected = author == null || author.selects(change);
+    if (held == null) {
+      if (isSelected) {
+        print((HistoryLines.text(change) + "\n").getBytes(UTF_8));
+      }
+    } else if (isSelected) {
+      held.add(change, (HistoryLines.json(change, compact) + "\n").getBytes(UTF_8));
+    } else {
+      held.omit(change);
     }
-    String text = json || compact ? HistoryLines.json(change, compact) : HistoryLines.text(change);
-    byte[] line = (text + "\n").getBytes(UTF_8);
+  }
+
+  private void print(byte[] line) {
     shell.out().writeBytes(line);
     printed++;
     unflushedBytes += line.length;

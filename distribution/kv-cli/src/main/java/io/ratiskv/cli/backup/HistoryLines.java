@@ -68,6 +68,12 @@ final class HistoryLines {
     return Printable.json(line.put("epoch", Long.toUnsignedString(origin.epoch())).toString());
   }
 
+  /** Adds the field that tells an undo of a later write to a JSON line with its line feed. */
+  static byte[] markChangedLater(byte[] line) {
+    String text = new String(line, 0, line.length - "}\n".length(), UTF_8);
+    return (text + ",\"changedLater\":true}\n").getBytes(UTF_8);
+  }
+
   static String text(PastChange change) {
     PastChange.Origin origin = change.origin();
     StringJoiner line = new StringJoiner("  ");

@@ -16,6 +16,7 @@ import io.ratiskv.statemachine.runtime.LongSteps;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,7 @@ public final class History {
   private final BackupDirectory directory;
   private final KeyRange keys;
   private final Consumer<PastChange> listener;
+  private final Consumer<String> notes;
 
   /** The first position to report; null for the oldest. */
   private final @Nullable Limit since;
@@ -42,10 +44,29 @@ public final class History {
 
   private @Nullable ExpiryListener expiryListener;
 
+  private @Nullable Sequel sequel;
+
+  /** Whether all entries up to the last point are replayed. */
+  private boolean isPastEnd;
+
   /** Learns who gave a key its TTL or lease, after the changes of the same batch. */
   public interface ExpiryListener {
     void expirySet(Bytes key, long valueVersion, Origin origin);
   }
+
+  /** Learns what happened to the keys besides the reported changes, up to the end of the log. */
+  public interface Sequel {
+    /** Returns whether the log after the last point is of any interest. */
+    boolean isNeeded();
+
+    /** Receives a change after the last point. */
+    void changedAfterEnd(PastChange change);
+
+    /** Receives a value that got or lost a TTL or lease, after the changes of the same batch. */
+    void expiryChanged(Bytes key, long valueVersion, Origin origin, boolean isAfterEnd);
+  }
+
+  private record NewExpiry(Bytes key, long valueVersion, @Nullable Expiry expiry) {}
 
   /**
    * Locates the points, which are both inclusive.
@@ -67,6 +88,7 @@ public final class History {
     this.directory = directory;
     this.keys = keys;
     this.listener = listener;
+    this.notes = notes;
     this.since = since == null ? null : HistoryBounds.since(directory, since, notes);
     if (until != null) {
       until.explain(notes);
@@ -80,6 +102,12 @@ public final class History {
   /** Sets a listener, which is also called before the first point; null for none. */
   public History onExpirySet(@Nullable ExpiryListener newListener) {
     expiryListener = newListener;
+    return this;
+  }
+
+  /** Sets a sequel; null for none. An unusable log after the last point is only a warning. */
+  public History withSequel(@Nullable Sequel newSequel) {
+    sequel = newSequel;
     return this;
   }
 
@@ -104,16 +132,37 @@ public final class History {
    */
   public Result run(ReplayState.Storage storage, LongSteps steps) throws IOException {
     List<String> gaps = new ArrayList<>();
+    try {
+      return new Result(gaps, replay(storage, steps, gaps::add));
+    } catch (IOException e) {
+      if (!isPastEnd) {
+        throw e;
+      }
+      warnOfSequel(String.valueOf(e.getMessage()));
+      return new Result(gaps, null);
+    }
+  }
+
+  private void warnOfSequel(String problem) {
+    notes.accept("warning: an undo of these lines may miss writes after --until: " + problem);
+  }
+
+  /** Returns {@link Result#logEnd}. */
+  private @Nullable String replay(
+      ReplayState.Storage storage, LongSteps steps, Consumer<String> gapsBeforeEnd)
+      throws IOException {
+    Limit last = sequel == null ? end : Limit.END;
     FullBackup backup =
         since == null && !directory.backups().isEmpty()
             ? directory.backups().get(0)
             : Replay.newestBefore(directory, since == null ? Limit.END : since);
     while (backup != null) {
-      try (Replay replay = Replay.from(directory, backup, end, storage, steps)) {
+      try (Replay replay = Replay.from(directory, backup, last, storage, steps)) {
         if (reportUntilEnd(replay)) {
           break;
         }
         ReplayState state = replay.state();
+        Consumer<String> gaps = isPastEnd ? this::warnOfSequel : gapsBeforeEnd;
         if (since != null && !since.isReachedBy(state.index(), state.state().version())) {
           throw replay.interruption(
               "the log ends at entry " + state.index() + ", before " + since.name());
@@ -122,11 +171,11 @@ public final class History {
           Replay.Stop logEnd = new Replay.Stop(state.view(), state.millis());
           String tear = replay.tear();
           if (tear != null) {
-            gaps.add(tear);
+            gaps.accept(tear);
           }
-          return new Result(gaps, logEnd.toString());
+          return isPastEnd ? null : logEnd.toString();
         }
-        gaps.add(String.valueOf(replay.interruption("").getMessage()));
+        gaps.accept(String.valueOf(replay.interruption("").getMessage()));
         backup =
             directory.backups().stream()
                 .filter(later -> later.index() > state.index())
@@ -134,20 +183,20 @@ public final class History {
                 .orElse(null);
       }
     }
-    return new Result(gaps, null);
+    return null;
   }
 
-  /** Returns false if an entry before {@link #end} is unavailable. */
+  /** Returns false if an entry before {@link #end}, or one for the sequel, is unavailable. */
   @SuppressWarnings("ReferenceEquality") // A replay replaces its state when it moves to disk.
   private boolean reportUntilEnd(Replay replay) throws IOException {
     ReplayState state = replay.state();
     Watcher watcher = null;
-    while (!end.isReachedBy(state.index(), state.state().version())) {
+    while (continues(end.isReachedBy(state.index(), state.state().version()))) {
       CopiedEntry entry = replay.next();
       if (entry == null) {
         return false;
       }
-      if (entry.wallMillis() >= endMillis) {
+      if (!continues(entry.wallMillis() >= endMillis)) {
         break;
       }
       if (watcher == null || watcher.state != state.state()) {
@@ -160,12 +209,17 @@ public final class History {
     return true;
   }
 
+  private boolean continues(boolean hasReachedEnd) {
+    isPastEnd |= hasReachedEnd;
+    return !isPastEnd || (sequel != null && sequel.isNeeded());
+  }
+
   /** Collects the changes after each step of an entry, when their author is known. */
   private final class Watcher implements EntryListener {
     private final KvState state;
     private final WatchedRanges ranges;
     private final WatchCursor cursor;
-    private final List<Expiry> newExpiries = new ArrayList<>();
+    private final List<NewExpiry> newExpiries = new ArrayList<>();
     private CopiedEntry entry;
     private @Nullable LogEntry parsed;
 
@@ -174,8 +228,13 @@ public final class History {
       this.entry = entry;
       this.ranges = state.history().watched();
       this.cursor = ranges.open(keys, true, WatchedRanges.NO_VERSION, Long.MAX_VALUE, () -> {});
-      if (expiryListener != null) {
-        state.onExpirySet(newExpiries::add);
+      if (expiryListener != null || sequel != null) {
+        state.onExpirySet(
+            (key, value) -> {
+              if (keys.contains(key)) {
+                newExpiries.add(new NewExpiry(key, value.version(), value.expiry()));
+              }
+            });
       }
     }
 
@@ -191,15 +250,21 @@ public final class History {
       if (reply instanceof Reply.Applied applied && (hasChanges() || !newExpiries.isEmpty())) {
         Origin origin = origin(parsed().getCommands(position).getPrincipal(), applied.session());
         report(origin);
-        newExpiries.forEach(expiry -> reportIfInForce(expiry, origin));
+        newExpiries.forEach(expiry -> reportExpiry(expiry, origin));
       }
       newExpiries.clear();
     }
 
-    private void reportIfInForce(Expiry expiry, Origin origin) {
-      Value value = keys.contains(expiry.key()) ? state.get(expiry.key()) : null;
-      if (expiryListener != null && value != null && expiry.equals(value.expiry())) {
-        expiryListener.expirySet(expiry.key(), value.version(), origin);
+    private void reportExpiry(NewExpiry change, Origin origin) {
+      if (sequel != null) {
+        sequel.expiryChanged(change.key(), change.valueVersion(), origin, isPastEnd);
+      }
+      Expiry expiry = change.expiry();
+      if (expiryListener != null && expiry != null && !isPastEnd) {
+        Value value = state.get(change.key());
+        if (value != null && expiry.equals(value.expiry())) {
+          expiryListener.expirySet(change.key(), value.version(), origin);
+        }
       }
     }
 
@@ -228,12 +293,14 @@ public final class History {
     private void report(Origin origin) {
       for (Change first = cursor.peek(); first != null; first = cursor.peek()) {
         long version = first.version();
-        Map<Bytes, PastChange> byKey = takeVersion(version, origin);
-        if (end.isAfter(entry.index(), version)
-            && (since == null || !since.isAfter(entry.index(), version))) {
-          byKey.values().stream()
-              .filter(change -> change.value() != null || change.previous() != null)
-              .forEach(listener);
+        Collection<PastChange> changes = takeVersion(version, origin).values();
+        changes.removeIf(change -> change.value() == null && change.previous() == null);
+        if (isPastEnd || !end.isAfter(entry.index(), version)) {
+          if (sequel != null) {
+            changes.forEach(sequel::changedAfterEnd);
+          }
+        } else if (since == null || !since.isAfter(entry.index(), version)) {
+          changes.forEach(listener);
         }
       }
     }

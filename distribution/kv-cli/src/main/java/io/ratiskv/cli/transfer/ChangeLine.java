@@ -23,6 +23,8 @@ import java.util.function.Consumer;
  * @param previousVersion 0 if the key did not exist
  * @param expiryMillis when the previous value would have expired, in milliseconds since 1970;
  *     {@link #NEVER} if it had no TTL
+ * @param isChangedLater whether the new value's TTL was changed, or the deleted key was created and
+ *     deleted again
  */
 record ChangeLine(
     Row previous,
@@ -34,6 +36,7 @@ record ChangeLine(
     long previousVersion,
     boolean wasLeased,
     long expiryMillis,
+    boolean isChangedLater,
     String epoch) {
   static final long NEVER = Long.MAX_VALUE;
   static final long NO_CHECKSUM = -1;
@@ -58,6 +61,7 @@ record ChangeLine(
           "previousCrc32c",
           "previousLeased",
           "previousExpiresAfterMillis",
+          "changedLater",
           "epoch");
 
   /**
@@ -108,8 +112,9 @@ record ChangeLine(
         type.equals("expire"),
         isPut ? value.length : -1,
         previousVersion,
-        wasLeased(fields),
+        flag(fields, "previousLeased"),
         expiryMillis(fields, lastTime),
+        flag(fields, "changedLater"),
         fields.text("epoch"));
   }
 
@@ -126,8 +131,9 @@ record ChangeLine(
         false,
         length + appended,
         fields.number("previousVersion"),
-        wasLeased(fields),
+        flag(fields, "previousLeased"),
         expiryMillis,
+        flag(fields, "changedLater"),
         fields.text("epoch"));
   }
 
@@ -152,12 +158,12 @@ record ChangeLine(
     return new byte[0];
   }
 
-  private static boolean wasLeased(JsonFields fields) {
-    Field leased = fields.get("previousLeased");
-    if (leased != null && !leased.type().isBoolean()) {
-      throw fields.bad("\"previousLeased\" must be true or false");
+  private static boolean flag(JsonFields fields, String name) {
+    Field flag = fields.get(name);
+    if (flag != null && !flag.type().isBoolean()) {
+      throw fields.bad("\"" + name + "\" must be true or false");
     }
-    return leased != null && leased.type() == JsonToken.VALUE_TRUE;
+    return flag != null && flag.type() == JsonToken.VALUE_TRUE;
   }
 
   private static long expiryMillis(JsonFields fields, Map<String, Instant> lastTime) {

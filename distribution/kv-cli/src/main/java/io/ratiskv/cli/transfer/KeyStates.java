@@ -114,7 +114,7 @@ final class KeyStates {
     }
     // The version comes first, because a change may have replaced only the TTL.
     if (isAsLeft) {
-      return State.DAMAGED;
+      return plan.hasLaterTtl(key) || plan.isDeletedAgain(key) ? State.CHANGED : State.DAMAGED;
     }
     boolean isAlike = shouldExist && current.found() && hasTtl.get(key) == plan.hadTtl(key);
     return isAlike && plan.isEarlierValue(key, current.value()) ? State.BACK : State.CHANGED;

@@ -16,7 +16,6 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,7 +26,8 @@ import java.util.stream.IntStream;
 
 /**
  * Finds the keys that were created and deleted again after their last line. A missing key has no
- * version that would show this, so it reads the servers' history of changes, through a watch.
+ * version that would show this, so it reads the servers' history of changes, through a watch. That
+ * covers the time since {@code kv history}, which has marked the earlier cases in the lines.
  *
  * @param timeout how long each watch may take
  */
@@ -44,17 +44,21 @@ record RecentChanges(Shell shell, KvClient kv, Duration timeout) {
       return IntStream.empty();
     }
     KeyRange range = commonPrefix(plan, keys);
-    LongSummaryStatistics deletions =
-        Arrays.stream(keys).mapToLong(plan::lastVersion).summaryStatistics();
+    long first = Arrays.stream(keys).mapToLong(plan::lastVersion).min().orElseThrow();
     Map<ByteBuffer, Long> versions = new ConcurrentHashMap<>();
     try {
       long now = watch(range, "", 0, versions);
-      if (!readHistory(range, plan.epoch() + "-" + deletions.getMin(), now, versions)) {
-        warn(
-            keys,
-            "the servers' watch-history does not reach back to version " + deletions.getMin());
-        // A large deletion displaces its own start, but what followed it may still be there.
-        var unused = readHistory(range, plan.epoch() + "-" + deletions.getMax(), now, versions);
+      if (!readHistory(range, plan.epoch() + "-" + first, now, versions)) {
+        warn(keys, "the servers' watch-history does not reach back to version " + first);
+        // Bisect for the start of the history. Each watch reads up to where the last one began.
+        for (long lost = first, read = now; read - lost > 1; ) {
+          long middle = lost + (read - lost) / 2;
+          if (readHistory(range, plan.epoch() + "-" + middle, read, versions)) {
+            read = middle;
+          } else {
+            lost = middle;
+          }
+        }
       }
     } catch (AccessDeniedException e) {
       warn(keys, "the caller may not read their common prefix");

@@ -34,8 +34,9 @@ import picocli.CommandLine.Parameters;
       "Each key gets back the value and the TTL that it had before its first change in the file."
           + " Every write is conditional on the key's version. Keys with a lease are skipped.",
       "If any key has changed since, the command lists those keys, changes nothing and exits with"
-          + " 9. That includes a key that was put back to its earlier value, and one that was created and"
-          + " deleted again within the servers' watch-history. It cannot see a later change of only a TTL.",
+          + " 9. That includes a key that was put back to its earlier value, one that was created and"
+          + " deleted again, and one whose TTL was changed. Save the lines just before the undo, because"
+          + " only they show a change of a TTL.",
       "A large undo is not atomic. Every undo records its progress, so running it again with the same"
           + " lines finishes it, and restores no key twice."
     },

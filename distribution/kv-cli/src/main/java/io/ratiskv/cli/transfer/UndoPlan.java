@@ -37,6 +37,7 @@ final class UndoPlan {
     final boolean hadTtl;
     final boolean wasLeased;
     final boolean isExpiry;
+    final boolean isChangedLater;
 
     /** Whether {@link #offset} leads to the previous value, and not only to its checksum. */
     boolean hasPrevious;
@@ -52,6 +53,7 @@ final class UndoPlan {
       this.hadTtl = line.expiryMillis() != ChangeLine.NEVER;
       this.wasLeased = line.wasLeased();
       this.isExpiry = line.isExpiry();
+      this.isChangedLater = line.isChangedLater();
       this.hasPrevious = line.previousChecksum() == ChangeLine.NO_CHECKSUM;
       this.offset = offset;
     }
@@ -65,6 +67,8 @@ final class UndoPlan {
   private final List<Change> firsts = new ArrayList<>();
   private final Change[] lasts;
   private final boolean[] lacksLine;
+  private final boolean[] hasLaterTtl;
+  private final boolean[] isDeletedAgain;
   private String epoch = "";
 
   /**
@@ -93,6 +97,8 @@ final class UndoPlan {
     }
     lasts = firsts.toArray(Change[]::new);
     lacksLine = new boolean[keys()];
+    hasLaterTtl = new boolean[keys()];
+    isDeletedAgain = new boolean[keys()];
     forEachRun(byName, this::chain);
     changes.removeIf(change -> change.key < 0);
     changes.sort(byVersion);
@@ -133,6 +139,10 @@ final class UndoPlan {
           takeEarlierValue(key, values.value(next.offset, Math.max(0, next.previousBytes)));
         }
         lasts[key] = next;
+        isDeletedAgain[key] = false;
+      }
+      if (key >= 0 && next.isChangedLater) {
+        (next.valueBytes < 0 ? isDeletedAgain : hasLaterTtl)[key] = true;
       }
     }
   }
@@ -185,6 +195,16 @@ final class UndoPlan {
   /** Returns the version of the last change. */
   long lastVersion(int key) {
     return lasts[key].version;
+  }
+
+  /** Returns whether a call that has no line changed the TTL of a value in the lines. */
+  boolean hasLaterTtl(int key) {
+    return hasLaterTtl[key];
+  }
+
+  /** Returns whether the key is known to have been created and deleted after its last line. */
+  boolean isDeletedAgain(int key) {
+    return isDeletedAgain[key];
   }
 
   /** Returns whether the key existed before its first change. */

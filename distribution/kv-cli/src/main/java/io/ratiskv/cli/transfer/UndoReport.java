@@ -34,6 +34,8 @@ record UndoReport(Shell shell, UndoPlan plan, KeyStates states, Set<Long> namedV
     String how = version == 0 ? "now deleted" : "now has version " + version;
     if (plan.expectedVersion(key) == UndoPlan.NO_VERSION) {
       how = "a change between two of its lines is not in the file";
+    } else if (version == plan.expectedVersion(key) && plan.hasLaterTtl(key)) {
+      how = "a later call changed its TTL";
     } else if (version == 0 && plan.expectedVersion(key) == 0) {
       how = "created and deleted again";
     } else if (states.of(key) == State.BACK) {

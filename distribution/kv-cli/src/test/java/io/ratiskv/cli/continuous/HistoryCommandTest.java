@@ -13,6 +13,7 @@ import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -116,7 +117,92 @@ class HistoryCommandTest {
   }
 
   private static Operation expire(String key) {
-    return Recording.operation(Operation.Kind.EXPIRE, key).setMillis(1).build();
+    return expire(key, 1);
+  }
+
+  /** Removes the TTL if it is 0. */
+  private static Operation expire(String key, long ttlMillis) {
+    return Recording.operation(Operation.Kind.EXPIRE, key).setMillis(ttlMillis).build();
+  }
+
+  /** Returns the key and the version of each line that has the field {@code changedLater}. */
+  private List<String> marked(String... options) {
+    Run run = cluster.kv("history --json", options);
+    assertThat(run.exitCode()).as(run.err()).isZero();
+    return run.out()
+        .lines()
+        .filter(line -> line.endsWith(",\"changedLater\":true}"))
+        .map(line -> line.replaceAll(".*\"key\":\"(.*?)\",\"version\":(\\d+).*", "$1 $2"))
+        .toList();
+  }
+
+  @Test
+  void aLineIsMarkedIfAnotherSessionOrACallAfterTheLastPointChangesItsTtl() throws IOException {
+    cluster.write(
+        transaction(
+            put("set", "1"), put("own", "2"), put("same", "3"), put("late", "4"), put("new", "5")),
+        put("removed", "6", 60_000),
+        expire("own", 60_000));
+    String until = "--until=" + Point.format(cluster.wallMillis - 1);
+    cluster.entry(
+        cluster.batch(
+            BILLING,
+            expire("set", 60_000),
+            expire("removed", 0),
+            expire("same", 0),
+            put("new", "7", 60_000)));
+    cluster.write(expire("late", 60_000));
+
+    assertThat(marked()).containsExactly("set 1", "removed 2");
+    assertThat(marked("--by=client/shop")).containsExactly("set 1", "removed 2");
+    assertThat(marked("--by=client/billing")).isEmpty();
+    assertThat(marked(until)).containsExactly("set 1", "late 1", "removed 2");
+    assertThat(marked("--until=1")).containsExactly("set 1", "own 1", "late 1");
+    assertThat(cluster.kv("history", until, "--json").out()).hasLineCount(6);
+  }
+
+  @Test
+  void aDeletionIsMarkedIfItsKeyIsDeletedAgainWhetherOrNotThatHasALine() throws IOException {
+    cluster.write(
+        transaction(put("gone", "1"), put("deleted", "2"), put("expired", "3"), put("back", "4")),
+        transaction(delete("gone"), delete("deleted"), delete("expired"), delete("back")));
+    cluster.entry(
+        cluster.batch(BILLING, put("deleted", "5"), put("expired", "6", 1), put("back", "7")));
+    cluster.entry(cluster.batch(BILLING, delete("deleted"), delete("gone")));
+
+    for (String selection : List.of("--since=1", "--by=client/shop", "--until=2")) {
+      assertThat(marked(selection)).containsExactly("deleted 2", "expired 2");
+    }
+  }
+
+  @Test
+  void aGapAfterTheLastPointIsAWarningAndTheWritesAfterItAreStillMarked() throws IOException {
+    cluster.write(put("a", "1"), put("b", "2"));
+    cluster.copies = false;
+    cluster.write(put("b", "3"));
+    cluster.fullBackup();
+    cluster.copies = true;
+    cluster.write(expire("a", 60_000));
+
+    assertThat(marked("--until=1")).containsExactly("a 1");
+    assertThat(cluster.kv("history", "--until=1", "--json").err())
+        .contains("warning: an undo of these lines may miss writes", "gap after entry 3");
+  }
+
+  @Test
+  void aCorruptFileFailsOnlyAHistoryThatNeedsItAndTheLinesBeforeItArePrinted() throws IOException {
+    cluster.write(put("a", "1"), put("a", "2"));
+    cluster.copies = false;
+    cluster.write(put("a", "3"));
+    Files.writeString(cluster.fullBackup(), "corrupt");
+
+    Run before = cluster.kv("history", "--until=1", "--json");
+    Run all = cluster.kv("history", "--json");
+
+    assertThat(before.exitCode()).as(before.err()).isZero();
+    assertThat(before.out()).hasLineCount(1);
+    assertThat(all.exitCode()).isEqualTo(7);
+    assertThat(all.out()).hasLineCount(2);
   }
 
   @Test

@@ -160,6 +160,24 @@ class UndoPassTest {
   }
 
   @Test
+  void aHistoryThatHasDroppedTheDeletionStillShowsThatTheKeyWasRecentlyDeletedAgain() {
+    // No other test may use this key, because a range that was watched keeps a longer history.
+    damage.good(Map.of("recent", "40"));
+    damage.bad(Map.of("recent", NONE));
+    for (int i = 0; i < 10; i++) {
+      damage.good(Map.of("recent/large", "x".repeat(1 << 19)));
+    }
+    damage.good(Map.of("recent", "41"));
+    damage.good(Map.of("recent", NONE));
+
+    Run run = damage.undo();
+
+    assertThat(run.exitCode()).isEqualTo(9);
+    assertThat(run.out()).contains("recent  (created and deleted again)");
+    assertThat(run.err()).contains("watch-history does not reach back");
+  }
+
+  @Test
   void aKeyThatItsLinesCreatedAndDeletedDoesNotCountAsChanged() {
     damage.good(Map.of("anna", "100", "ben", "100"));
     damage.bad(Map.of("anna", "90", "payment", "10"));
