@@ -1,6 +1,5 @@
 package io.ratiskv.cli.backup;
 
-
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.continuous.History;
 import io.ratiskv.cli.continuous.PastChange;
@@ -93,6 +92,7 @@ final class HeldLines implements History.Sequel, AutoCloseable {
     return Math.floorMod(Fingerprint.of(ByteBuffer.wrap(key.array())), FILTER_BITS);
   }
 
+  @SuppressWarnings("EnumOrdinal") // Only this process reads the file.
   private void write(Bytes key, Event event) {
     int hash = hash(key);
     if (hashes.get(hash)) {
