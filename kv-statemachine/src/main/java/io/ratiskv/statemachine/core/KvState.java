@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>Threads</h2>
  *
- * One thread applies entries, calls {@link #prefetch}, {@link #get}, {@link #lookUp} and {@link
- * #walk}, and takes snapshots. Any thread may call the other methods. While an entry is being
+ * One thread applies entries, calls {@link #prefetch}, {@link #get} and {@link #lookUp}, walks
+ * ranges, and takes snapshots. Any thread may call the other methods. While an entry is being
  * applied, their results may already include some of its commands.
  */
 public final class KvState {
@@ -278,7 +278,7 @@ public final class KvState {
 
   /**
    * Returns the cluster time at which a value is deleted: {@link Long#MAX_VALUE} if it never
-   * expires, 0 if it comes from a {@link #walk} and its lease has ended since.
+   * expires, 0 if it comes from a walk and its lease has ended since.
    */
   public long expiryMillis(Value value) {
     return store.expiries().deadlineMillis(value.expiry());
@@ -416,8 +416,8 @@ public final class KvState {
 
   /**
    * Returns the total size of the entries that were overwritten, deleted or moved to disk since
-   * this object was created, in bytes. Its growth since a {@link #walk} started bounds what that
-   * walk retains.
+   * this object was created, in bytes. Its growth since a walk started bounds what that walk
+   * retains.
    */
   public long replacedBytes() {
     return store.replacedBytes();
