@@ -61,10 +61,7 @@ public final class Tpcc implements Callable<Integer> {
       new Population(patient, db).load(warehouses);
       System.out.printf(
           "%d terminals, %d clients, %d warehouses%s%n",
-          terminals,
-          clients,
-          warehouses,
-          batched ? ", batched" : "");
+          terminals, clients, warehouses, batched ? ", batched" : "");
 
       Results results = new Results();
       Transactions work = new Transactions(db, batched);

@@ -183,11 +183,13 @@ final class Recording implements AutoCloseable {
     return run.out().replaceAll("\\{\"key\":\"(.*?)\",\"value\":\"(.*?)\".*\n", "$1=$2 ").strip();
   }
 
-  /** Returns the error of an export that must fail without output. */
+  /** Returns the error of an export that must fail before its first key. */
   String exportError(String... options) {
     Run run = kv("export --backup", options);
     assertThat(run.exitCode()).as(run.out()).isEqualTo(7);
-    assertThat(run.out()).isEmpty();
+    assertThat(run.out())
+        .as("an unfinished line, which no import accepts")
+        .isEqualTo("{\"key\":\"");
     return run.err();
   }
 
