@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.ratiskv.ratis.Peer;
-import io.ratiskv.service.config.Member;
+import io.ratiskv.service.config.RatisMapping;
 import org.junit.jupiter.api.Test;
 
 class PackageOrderTest {
-  /** {@code Member} in {@code service} uses {@code Peer} in {@code ratis}. */
+  /** {@code RatisMapping} in {@code service} uses {@code Peer} in {@code ratis}. */
   private final JavaClasses classes =
-      new ClassFileImporter().importClasses(Member.class, Peer.class);
+      new ClassFileImporter().importClasses(RatisMapping.class, Peer.class);
 
   private final PackageOrder order = PackageOrder.of("io.ratiskv");
 

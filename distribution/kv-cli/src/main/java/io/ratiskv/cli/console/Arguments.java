@@ -3,6 +3,7 @@ package io.ratiskv.cli.console;
 import java.util.List;
 import java.util.Set;
 import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
@@ -39,9 +40,10 @@ public final class Arguments {
         boolean needsValue =
             NEVER_EMPTY.contains(label) || (argument.isPositional() && label.equals("FILE"));
         if (needsValue && argument.originalStringValues().contains("")) {
+          String name = argument instanceof OptionSpec option ? option.longestName() : label;
           throw new ParameterException(
               command.commandSpec().commandLine(),
-              label + " is empty, as it is if a variable is not set. Give it a value, or omit it");
+              name + " is empty, as it is if a variable is not set. Give it a value, or omit it");
         }
       }
     }
