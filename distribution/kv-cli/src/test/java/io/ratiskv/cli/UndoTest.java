@@ -93,7 +93,7 @@ class UndoTest {
     return damage("--json");
   }
 
-  private String damage(String format) {
+  private String damage(String... options) {
     String now = Long.toString(kv.put("marker", "").version() + 1);
     await()
         .atMost(Duration.ofMinutes(1))
@@ -101,7 +101,9 @@ class UndoTest {
             () ->
                 Run.kv("export", "marker", "--backup=" + directory, "--before=" + now).exitCode()
                     == 0);
-    return Run.kv("history", directory.toString(), prefix, format, "--since=" + damageStart).out();
+    Stream<String> command =
+        Stream.of("history", directory.toString(), prefix, "--since=" + damageStart);
+    return Run.kv(Stream.concat(command, Stream.of(options)).toArray(String[]::new)).out();
   }
 
   private String contents() {
@@ -343,6 +345,38 @@ class UndoTest {
     assertThat(undo(damage, "--skip-changed").exitCode()).isZero();
     assertThat(contents()).isEqualTo("own=1 revoked=0");
     assertThat(kv.get(prefix + "revoked").expiresAfter()).isPresent();
+  }
+
+  @Test
+  void aTtlJustAfterTheLastPointBlocksTheUndoAndTheErrorNamesTheRemedy() {
+    put("a", "1");
+    beginDamage();
+    long last = kv.put(prefix + "a", "0").version();
+    kv.expire(prefix + "a", Expiry.after(Duration.ofHours(1)));
+
+    Run blocked = undo(damage("--json", "--until=" + last));
+
+    assertThat(blocked.exitCode()).isEqualTo(9);
+    assertThat(undo(damage("--json", "--until=" + (last + 1))).exitCode()).isZero();
+    assertThat(contents()).isEqualTo("a=1");
+    assertThat(blocked.err()).contains("a later --until", "changedLater");
+  }
+
+  @Test
+  void aFinishedUndoIsRecognizedInLinesThatAreSavedAgainWithNewMarks() {
+    put("deleted", "1", "replaced", "2");
+    beginDamage();
+    kv.delete(prefix + "deleted");
+    kv.put(prefix + "new", "0", Expiry.after(Duration.ofHours(1)));
+    String until = "--until=" + kv.put(prefix + "replaced", "0").version();
+    assertThat(undo(damage("--json", until)).out()).isEqualTo("3 keys restored\n");
+    kv.delete(prefix + "deleted");
+    kv.expire(prefix + "replaced", Expiry.after(Duration.ofHours(1)));
+    String again = damage("--json", until);
+
+    assertThat(again).containsOnlyOnce("changedLater");
+    assertThat(undo(again).out()).isEqualTo("0 keys restored, 3 handled by an earlier run\n");
+    assertThat(contents()).isEqualTo("replaced=2");
   }
 
   @Test

@@ -1,6 +1,9 @@
 package io.ratiskv.cli.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.ratiskv.cli.console.CommandException;
+import io.ratiskv.cli.console.JsonLines;
 import io.ratiskv.cli.continuous.History;
 import io.ratiskv.cli.continuous.PastChange;
 import io.ratiskv.protocol.Fingerprint;
@@ -9,7 +12,6 @@ import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,8 +56,8 @@ final class HeldLines implements History.Sequel, AutoCloseable {
   }
 
   /** Holds the line of a change. All calls must be in the order of the log. */
-  void add(PastChange change, byte[] line) {
-    lines.add(line);
+  void add(PastChange change, String line) {
+    lines.add(line.getBytes(UTF_8));
     hashes.set(hash(change.key()));
     Kind kind = change.value() == null ? Kind.DELETION : Kind.PUT;
     write(change.key(), new Event(kind, count, change.version(), change.origin().session()));
@@ -103,13 +105,19 @@ final class HeldLines implements History.Sequel, AutoCloseable {
     }
   }
 
-  /** Passes on all lines in their order, with their marks. Call it once, last. */
-  void release(Consumer<byte[]> output) {
+  /**
+   * Writes all lines in their order, with their marks, and finishes the output. Call it once, last.
+   */
+  void release(JsonLines output) {
     BitSet marked = new BitSet();
     parts.values().forEach(part -> mark(part, marked));
     int[] next = {0};
     lines.forEach(
-        line -> output.accept(marked.get(next[0]++) ? HistoryLines.markChangedLater(line) : line));
+        bytes -> {
+          String line = new String(bytes, UTF_8);
+          output.add(marked.get(next[0]++) ? HistoryLines.markChangedLater(line) : line);
+        });
+    output.finish();
   }
 
   private static void mark(Spool part, BitSet marked) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
+import io.ratiskv.cli.console.JsonLines;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.continuous.History;
 import io.ratiskv.cli.continuous.PastChange;
@@ -11,7 +12,6 @@ import io.ratiskv.cli.continuous.Point;
 import io.ratiskv.cli.continuous.PointException;
 import io.ratiskv.cli.continuous.ReplayOptions;
 import io.ratiskv.statemachine.runtime.LongSteps;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -89,7 +89,7 @@ public final class HistoryCommand implements Callable<Integer> {
 
   @Mixin private ReplayOptions replay = new ReplayOptions();
 
-  private long printed;
+  private long selected;
   private long unflushedBytes;
 
   public HistoryCommand(Shell shell) {
@@ -106,23 +106,9 @@ public final class HistoryCommand implements Callable<Integer> {
           ExitCode.USAGE, "--since is " + since + ", which is after --until, " + until);
     }
     AuthorFilter author = by == null ? null : new AuthorFilter(by);
-    History.Result result;
-    try (HeldLines held = json || compact ? new HeldLines(author) : null) {
-      try {
-        result = OfflineReport.run("the history is incomplete", () -> replay(author, held));
-      } catch (CommandException e) {
-        // The lines before a corrupt record are valid.
-        if (held != null && e.getCause() instanceof PointException) {
-          held.release(this::print);
-        }
-        throw e;
-      }
-      if (held != null) {
-        held.release(this::print);
-      }
-    }
+    History.Result result = json || compact ? printJson(author) : replay(author, null);
     shell.flush();
-    if (printed == 0) {
+    if (selected == 0) {
       shell.note("no change matches");
     }
     if (result.logEnd() != null) {
@@ -132,28 +118,49 @@ public final class HistoryCommand implements Callable<Integer> {
     return (result.gaps().isEmpty() ? ExitCode.DONE : ExitCode.DATA_UNUSABLE).number();
   }
 
-  private History.Result replay(@Nullable AuthorFilter author, @Nullable HeldLines held)
-      throws IOException {
-    return new History(
-            PastStates.open(directory),
-            PastStates.keys(prefix),
-            since,
-            until,
-            change -> take(change, author, held),
-            shell::note)
-        .onExpirySet(author)
-        .withSequel(held)
-        .run(replay.storage(), new LongSteps(shell::note));
+  private History.Result printJson(@Nullable AuthorFilter author) {
+    try (JsonLines output = new JsonLines(shell);
+        HeldLines held = new HeldLines(author)) {
+      History.Result result;
+      try {
+        result = replay(author, held);
+      } catch (CommandException e) {
+        // The lines before a corrupt record are valid.
+        if (selected > 0 && e.getCause() instanceof PointException) {
+          held.release(output);
+        }
+        throw e;
+      }
+      held.release(output);
+      return result;
+    }
+  }
+
+  private History.Result replay(@Nullable AuthorFilter author, @Nullable HeldLines held) {
+    return OfflineReport.run(
+        "the history is incomplete",
+        () ->
+            new History(
+                    PastStates.open(directory),
+                    PastStates.keys(prefix),
+                    since,
+                    until,
+                    change -> take(change, author, held),
+                    shell::note)
+                .onExpirySet(author)
+                .withSequel(held)
+                .run(replay.storage(), new LongSteps(shell::note)));
   }
 
   private void take(PastChange change, @Nullable AuthorFilter author, @Nullable HeldLines held) {
     boolean isSelected = author == null || author.selects(change);
+    selected += isSelected ? 1 : 0;
     if (held == null) {
       if (isSelected) {
         print((HistoryLines.text(change) + "\n").getBytes(UTF_8));
       }
     } else if (isSelected) {
-      held.add(change, (HistoryLines.json(change, compact) + "\n").getBytes(UTF_8));
+      held.add(change, HistoryLines.json(change, compact));
     } else {
       held.omit(change);
     }
@@ -161,7 +168,6 @@ public final class HistoryCommand implements Callable<Integer> {
 
   private void print(byte[] line) {
     shell.out().writeBytes(line);
-    printed++;
     unflushedBytes += line.length;
     if (unflushedBytes >= FLUSH_BYTES) {
       unflushedBytes = 0;

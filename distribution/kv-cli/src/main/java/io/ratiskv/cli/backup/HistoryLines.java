@@ -68,10 +68,9 @@ final class HistoryLines {
     return Printable.json(line.put("epoch", Long.toUnsignedString(origin.epoch())).toString());
   }
 
-  /** Adds the field that tells an undo of a later write to a JSON line with its line feed. */
-  static byte[] markChangedLater(byte[] line) {
-    String text = new String(line, 0, line.length - "}\n".length(), UTF_8);
-    return (text + ",\"changedLater\":true}\n").getBytes(UTF_8);
+  /** Adds the field that tells an undo of a later write to a JSON line. */
+  static String markChangedLater(String line) {
+    return line.substring(0, line.length() - 1) + ",\"changedLater\":true}";
   }
 
   static String text(PastChange change) {

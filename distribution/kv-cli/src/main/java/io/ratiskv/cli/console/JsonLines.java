@@ -44,7 +44,11 @@ public final class JsonLines implements AutoCloseable {
 
   /** Writes one line. */
   public void add(Json object) {
-    String line = shell.json(object);
+    add(shell.json(object));
+  }
+
+  /** Writes one JSON object, which must have no line feed and be safe for a terminal. */
+  public void add(String line) {
     if (shell.outputIsTerminal()) {
       shell.out().writeBytes((line + "\n").getBytes(UTF_8));
       return;

@@ -105,7 +105,7 @@ public final class History {
     return this;
   }
 
-  /** Sets a sequel; null for none. An unusable log after the last point is only a warning. */
+  /** Sets a sequel; null for none. A gap or corruption after the last point is only a warning. */
   public History withSequel(@Nullable Sequel newSequel) {
     sequel = newSequel;
     return this;
@@ -134,7 +134,7 @@ public final class History {
     List<String> gaps = new ArrayList<>();
     try {
       return new Result(gaps, replay(storage, steps, gaps::add));
-    } catch (IOException e) {
+    } catch (PointException e) {
       if (!isPastEnd) {
         throw e;
       }

@@ -15,10 +15,12 @@ import java.util.Set;
 record UndoReport(Shell shell, UndoPlan plan, KeyStates states, Set<Long> namedVersions) {
   void listChanged() {
     boolean isAnyGone = false;
+    boolean hasAnyLaterTtl = false;
     for (int key = 0; key < plan.keys(); key++) {
       if (states.isChanged(key)) {
         list(key);
         isAnyGone |= states.version(key) == 0 && plan.expectedVersion(key) > 0;
+        hasAnyLaterTtl |= differsOnlyInTtl(key);
       }
     }
     shell.out().flush();
@@ -27,6 +29,15 @@ record UndoReport(Shell shell, UndoPlan plan, KeyStates states, Set<Long> namedV
           "a key that has expired counts as deleted, unless the file has its 'expire' line from a"
               + " later 'kv history'");
     }
+    if (hasAnyLaterTtl) {
+      shell.note(
+          "if the change of a TTL is part of the damage, include it with --by or a later --until"
+              + " of 'kv history', or remove \"changedLater\" from the key's lines");
+    }
+  }
+
+  private boolean differsOnlyInTtl(int key) {
+    return states.version(key) == plan.expectedVersion(key) && plan.hasLaterTtl(key);
   }
 
   void list(int key) {
@@ -34,7 +45,7 @@ record UndoReport(Shell shell, UndoPlan plan, KeyStates states, Set<Long> namedV
     String how = version == 0 ? "now deleted" : "now has version " + version;
     if (plan.expectedVersion(key) == UndoPlan.NO_VERSION) {
       how = "a change between two of its lines is not in the file";
-    } else if (version == plan.expectedVersion(key) && plan.hasLaterTtl(key)) {
+    } else if (differsOnlyInTtl(key)) {
       how = "a later call changed its TTL";
     } else if (version == 0 && plan.expectedVersion(key) == 0) {
       how = "created and deleted again";

@@ -5,10 +5,13 @@ import static io.ratiskv.cli.continuous.Recording.SHOP;
 import static io.ratiskv.cli.continuous.Recording.delete;
 import static io.ratiskv.cli.continuous.Recording.put;
 import static io.ratiskv.cli.continuous.Recording.transaction;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.ratiskv.cli.Run;
 import io.ratiskv.protocol.v1.Operation;
+import io.ratiskv.statemachine.core.map.Bytes;
 import io.ratiskv.statemachine.core.map.KeyRange;
 import io.ratiskv.statemachine.runtime.LongSteps;
 import io.ratiskv.testing.Slow;
@@ -17,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -203,6 +207,53 @@ class HistoryCommandTest {
     assertThat(before.out()).hasLineCount(1);
     assertThat(all.exitCode()).isEqualTo(7);
     assertThat(all.out()).hasLineCount(2);
+  }
+
+  @Test
+  void aHistoryThatFailsBeforeItsFirstLineLeavesAnOutputThatNoUndoAccepts() throws IOException {
+    cluster.write(put("a", "1"));
+
+    Run failed = cluster.kv("history", "--since=0", "--json");
+    Run undo = Run.kv(Map.of(), failed.out().getBytes(UTF_8), "undo", "-");
+
+    assertThat(failed.exitCode()).isEqualTo(7);
+    assertThat(undo.exitCode()).as(undo.err()).isEqualTo(2);
+    assertThat(cluster.kv("history", "other/", "--json").out()).isEmpty();
+  }
+
+  @Test
+  void aTemporaryDirectoryThatFailsAfterTheLastPointIsAnError(@TempDir Path scratch)
+      throws IOException {
+    cluster.write(put("a", "1"), put("large", "x".repeat(2000)), expire("a", 60_000));
+    Path unusable = Files.createFile(scratch.resolve("file"));
+    History.Sequel sequel =
+        new History.Sequel() {
+          @Override
+          public boolean isNeeded() {
+            return true;
+          }
+
+          @Override
+          public void changedAfterEnd(PastChange change) {}
+
+          @Override
+          public void expiryChanged(
+              Bytes key, long valueVersion, PastChange.Origin origin, boolean isAfterEnd) {}
+        };
+    List<Long> versions = new ArrayList<>();
+    History history =
+        new History(
+                BackupDirectory.list(directory),
+                KeyRange.ALL,
+                null,
+                new Point(1, false),
+                change -> versions.add(change.version()),
+                note -> {})
+            .withSequel(sequel);
+
+    assertThatIOException()
+        .isThrownBy(() -> history.run(new ReplayState.Storage(1000, unusable), LongSteps.logged()));
+    assertThat(versions).containsExactly(1L);
   }
 
   @Test
