@@ -341,7 +341,8 @@ class NetworkFaultsIT {
     Eventually.until("the follower is ready", () -> servers.metric(follower, "ratiskv_ready") == 1);
     assertThat(servers.status(follower).orElseThrow().raft().appliedIndex())
         .isGreaterThanOrEqualTo(missed);
-    assertThat(link.carried() - before).isBetween(3_000_000L, 3_900_000L);
+    // The follower may reject the leader's first probe, which carries one entry.
+    assertThat(link.carried() - before).isBetween(3_000_000L, 4_900_000L);
   }
 
   @Test
