@@ -48,20 +48,6 @@ public final class GrpcConnections {
             });
   }
 
-  /** Applies {@link PortTls#closeWhenInvalid} to each connection. Call it after {@link #limit}. */
-  public static void closeWhenInvalid(NettyServerBuilder builder, PortTls tls) {
-    addHandler(
-        builder,
-        () ->
-            new ChannelInboundHandlerAdapter() {
-              @Override
-              public void channelRead(ChannelHandlerContext context, Object accepted) {
-                tls.closeWhenInvalid((Channel) accepted);
-                context.fireChannelRead(accepted);
-              }
-            });
-  }
-
   /** Adds a handler of accepted connections, after those that were added before. */
   private static void addHandler(NettyServerBuilder builder, Supplier<ChannelHandler> handler) {
     GrpcConnections.<ChannelFactory<Channel>>wrap(

@@ -80,7 +80,7 @@ public final class ClientPort {
       return builder;
     }
     GrpcConnections.pace(builder);
-    GrpcConnections.closeWhenInvalid(builder, credentials);
+    GrpcConnections.onAccept(builder, credentials::closeWhenInvalid);
     return builder.sslContext(credentials.serverContext());
   }
 

@@ -146,7 +146,7 @@ public final class RaftPorts implements GrpcServices.Customizer {
         builder,
         FileDescriptors.PROCESS.quota(isPeerPort ? "the peer port" : "the Ratis admin port"));
     if (tls != null) {
-      GrpcConnections.closeWhenInvalid(builder, tls);
+      GrpcConnections.onAccept(builder, tls::closeWhenInvalid);
     }
     return isPeerPort
         ? builder
