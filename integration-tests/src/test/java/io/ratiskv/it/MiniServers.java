@@ -8,7 +8,7 @@ import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.ratis.server.log.LogWorkarounds;
 import io.ratiskv.service.KvService;
 import io.ratiskv.service.config.Member;
-import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.service.commit.ServiceLimits;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.snapshot.SnapshotWriter;

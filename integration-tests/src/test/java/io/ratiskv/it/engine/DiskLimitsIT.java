@@ -11,7 +11,7 @@ import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.process.SmallDisks;
 import io.ratiskv.it.process.Tool;
-import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.service.commit.ServiceLimits;
 import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;

@@ -15,7 +15,7 @@ import io.ratiskv.it.network.TcpProxy;
 import io.ratiskv.it.process.Release;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.service.commit.ServiceLimits;
 import io.ratiskv.statemachine.runtime.DaemonThreads;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.ratiskv.service.admin;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.ratiskv.protocol.v1.BootstrapState;
-import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.service.commit.ServiceLimits;
 import io.ratiskv.service.monitor.DiskUsage;
 import io.ratiskv.statemachine.database.DiskSpace;
 import io.ratiskv.statemachine.runtime.DurableFiles;

@@ -1,5 +1,6 @@
 package io.ratiskv.service.grpc;
 
+import io.ratiskv.service.security.Authentication;
 import io.ratiskv.protocol.Headers;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.ratis.GrpcConnections;

@@ -3,7 +3,7 @@ package io.ratiskv.service.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.BootstrapState;
-import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.service.commit.ServiceLimits;
 import io.ratiskv.service.monitor.DiskUsage;
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.snapshot.EngineStatus;

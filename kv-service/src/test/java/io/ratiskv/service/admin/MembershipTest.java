@@ -8,7 +8,7 @@ import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.ratis.server.RatisRaft;
-import io.ratiskv.service.StubbedRaft;
+import io.ratiskv.service.commit.StubbedRaft;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
 import io.ratiskv.statemachine.core.KvState;

@@ -11,7 +11,7 @@ import io.ratiskv.protocol.v1.OpenSession;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
 import io.ratiskv.service.commit.FleetLimits;
-import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.service.commit.ServiceLimits;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Session;

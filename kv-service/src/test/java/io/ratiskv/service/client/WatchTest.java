@@ -18,7 +18,7 @@ import io.ratiskv.protocol.v1.WatchRequest;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
-import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.service.commit.ServiceLimits;
 import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.service.security.AccessRules;
 import io.ratiskv.service.security.ClientLimits;

@@ -8,7 +8,6 @@ import io.ratiskv.protocol.v1.Read;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.service.client.FakeClient;
-import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.security.ClientLimits;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -7,7 +7,6 @@ import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.ratis.Lifecycle;
 import io.ratiskv.ratis.Raft;
 import io.ratiskv.ratis.server.RatisRaft;
-import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.KvStateMachine;

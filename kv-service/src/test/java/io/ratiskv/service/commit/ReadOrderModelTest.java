@@ -10,7 +10,6 @@ import io.ratiskv.protocol.v1.OpenView;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.ScanRequest.Order;
-import io.ratiskv.service.config.ServiceLimits;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Reply;
 import io.ratiskv.testing.TestSeed;

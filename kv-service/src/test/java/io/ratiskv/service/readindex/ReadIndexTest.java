@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.ratis.server.RatisRaft.Voter;
-import io.ratiskv.service.StubbedRaft;
+import io.ratiskv.service.commit.StubbedRaft;
 import io.ratiskv.service.commit.LeadershipCheck;
 import java.util.ArrayList;
 import java.util.List;

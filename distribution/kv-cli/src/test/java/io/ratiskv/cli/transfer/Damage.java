@@ -16,7 +16,7 @@ import io.ratiskv.client.Transaction;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.service.config.ServiceLimits;
+import io.ratiskv.service.commit.ServiceLimits;
 import io.ratiskv.service.monitor.Json;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.service.security.TlsFiles;

@@ -1,4 +1,4 @@
-package io.ratiskv.service;
+package io.ratiskv.service.commit;
 
 import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.server.RatisRaft;

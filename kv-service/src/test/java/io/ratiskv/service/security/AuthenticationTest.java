@@ -1,4 +1,4 @@
-package io.ratiskv.service.grpc;
+package io.ratiskv.service.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
