@@ -61,6 +61,7 @@
     <library name="kv-client"/>
     <library name="kv-protocol"/>
     <library name="kv-ratis"/>
+    <library name="kv-server"/>
     <library name="kv-service"/>
     <library name="kv-statemachine"/>
     <library name="kv-client-micrometer" in="extensions"/>

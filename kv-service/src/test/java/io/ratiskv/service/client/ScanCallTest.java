@@ -11,7 +11,7 @@ import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
-import io.ratiskv.service.grpc.ClientPort;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import io.ratiskv.testing.Slow;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -79,7 +79,7 @@ class ScanCallTest {
             WatchTest.watches(committer, 1),
             null);
     InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    server = ClientPort.open(any, null).directExecutor().addService(service).build().start();
+    server = NettyServerBuilder.forAddress(any).flowControlWindow(Limits.MAX_MESSAGE_BYTES).directExecutor().addService(service).build().start();
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", server.getPort())
             .maxInboundMessageSize(Limits.MAX_MESSAGE_BYTES)
