@@ -6,7 +6,7 @@ import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.ratis.server.log.LogWorkarounds;
-import io.ratiskv.service.KvService;
+import io.ratiskv.service.ServerWiring;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.commit.ServiceLimits;
 import io.ratiskv.statemachine.KvStateMachine;
@@ -61,7 +61,7 @@ final class MiniServers {
   /** The service of one server. Its Raft server belongs to the MiniRaftCluster. */
   private static final class Node {
     final String endpoint;
-    @Nullable KvService service;
+    @Nullable ServerWiring service;
     volatile boolean up;
     int starts;
 
@@ -141,7 +141,7 @@ final class MiniServers {
   private void attach(String id) throws IOException {
     Node node = node(id);
     node.service =
-        new KvService(
+        new ServerWiring(
             new RatisRaft(division(id), AddressBook.STORED),
             BootstrapState.newBuilder()
                 .setFeatureLevel(FeatureLevel.NEWEST)
@@ -219,7 +219,7 @@ final class MiniServers {
   }
 
   private static void closeService(Node node) {
-    KvService service = node.service;
+    ServerWiring service = node.service;
     node.service = null;
     if (service != null) {
       service.close();

@@ -2,7 +2,7 @@ package io.ratiskv.client;
 
 import static java.util.Objects.requireNonNull;
 
-import io.ratiskv.client.internal.net.TlsFiles;
+import io.ratiskv.client.internal.net.ClientTlsFiles;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -36,8 +36,8 @@ public record Tls(List<Path> authorities, @Nullable Path certificate, @Nullable 
     return new Tls(List.of(authorities), null, null);
   }
 
-  TlsFiles files() {
-    return new TlsFiles(authorities, certificate, key);
+  ClientTlsFiles files() {
+    return new ClientTlsFiles(authorities, certificate, key);
   }
 
   /** Returns a copy that presents a client certificate, for mutual TLS. */

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ratiskv.client.internal.Refusals;
+import io.ratiskv.client.internal.RefusalFailures;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.OperationRefusal;
@@ -130,7 +130,7 @@ class ExpiryTest {
   private static KvException refusal(Code code, long actual, long limit) {
     OperationRefusal refusal =
         OperationRefusal.newBuilder().setCode(code).setActual(actual).setLimit(limit).build();
-    return KvException.of("expire", Refusals.failure(refusal), null);
+    return KvException.of("expire", RefusalFailures.failure(refusal), null);
   }
 
   @Test

@@ -3,7 +3,7 @@ package io.ratiskv.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ratiskv.client.internal.Refusals;
+import io.ratiskv.client.internal.RefusalFailures;
 import java.util.HashSet;
 import java.util.Set;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
@@ -19,7 +19,7 @@ class KeysInMessagesTest {
     assertThat(TxConflict.describe(KEY)).contains(SHOWN);
     assertThat(TxConflict.describe(new KeyRange(ByteString.copyFromUtf8("\"\\"), KEY)))
         .isEqualTo("the range from \"\\\"\\\\\" to \"" + SHOWN + '"');
-    assertThat(Refusals.forbiddenRead(KEY).text()).contains(SHOWN);
+    assertThat(RefusalFailures.forbiddenRead(KEY).text()).contains(SHOWN);
     assertThat(new Entry(KEY, ByteString.EMPTY, 1).toString()).contains(SHOWN);
   }
 

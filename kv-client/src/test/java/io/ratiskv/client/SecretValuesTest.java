@@ -3,7 +3,7 @@ package io.ratiskv.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import io.ratiskv.client.internal.Refusals;
+import io.ratiskv.client.internal.RefusalFailures;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.OperationRefusal;
@@ -70,7 +70,7 @@ class SecretValuesTest {
                 .setCode(code)
                 .setFound(ByteString.copyFromUtf8(SECRET))
                 .build();
-        show(KvException.of("increment", Refusals.failure(refusal), null));
+        show(KvException.of("increment", RefusalFailures.failure(refusal), null));
       }
     }
     check();

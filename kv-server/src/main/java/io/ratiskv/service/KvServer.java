@@ -60,7 +60,7 @@ public final class KvServer implements AutoCloseable {
   private final DataDirectory directory;
   private final PeerGate gate;
   private final RatisServer raft;
-  private final KvService service;
+  private final ServerWiring service;
   private final MembershipWatch membership;
 
   private KvServer(
@@ -68,7 +68,7 @@ public final class KvServer implements AutoCloseable {
       DataDirectory directory,
       PeerGate gate,
       RatisServer raft,
-      KvService service,
+      ServerWiring service,
       MembershipWatch membership) {
     this.context = context;
     this.directory = directory;
@@ -275,7 +275,7 @@ public final class KvServer implements AutoCloseable {
             ServersSetting.identity(configured),
             deployment == Deployment.DEVELOPMENT);
     RatisServer raft = null;
-    KvService service = null;
+    ServerWiring service = null;
     try {
       becomeMember(configured, deployment, directory, context);
       ServerConfig config = configured.as(directory.incarnation().server().server());
@@ -305,7 +305,7 @@ public final class KvServer implements AutoCloseable {
       MembershipWatch membership =
           new MembershipWatch(configured, directory, raft, context.security());
       service =
-          new KvService(
+          new ServerWiring(
               raft.raft(),
               self,
               config.clientListener().address(),
@@ -348,7 +348,7 @@ public final class KvServer implements AutoCloseable {
 
   /** Retries for a minute while the heap is full, because no caller could close these later. */
   private static void closeAfterFailedStart(
-      @Nullable KvService service, @Nullable RatisServer raft, DataDirectory directory)
+      @Nullable ServerWiring service, @Nullable RatisServer raft, DataDirectory directory)
       throws IOException {
     for (int attemptsLeft = 600; ; attemptsLeft--) {
       try {

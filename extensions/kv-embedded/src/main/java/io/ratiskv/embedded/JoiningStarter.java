@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * @param config the configuration for a member that bootstraps a cluster or already belongs to one
  * @param joining the same for a member that joins
  */
-record JoiningStarter(ServerConfig config, ServerConfig joining, Membership membership)
+record JoiningStarter(ServerConfig config, ServerConfig joining, MembershipCalls membership)
     implements Supervisor.Starter {
   private static final Logger LOG = LoggerFactory.getLogger(JoiningStarter.class);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
@@ -82,7 +82,7 @@ record JoiningStarter(ServerConfig config, ServerConfig joining, Membership memb
   }
 
   private boolean isNew() {
-    return membership.standingOf(config.id()) == Membership.Standing.NEW;
+    return membership.standingOf(config.id()) == MembershipCalls.Standing.NEW;
   }
 
   /**

@@ -17,13 +17,13 @@ import java.util.function.Consumer;
  */
 final class SameDataStarter implements Supervisor.Starter {
   private final ServerConfig config;
-  private final Membership membership;
+  private final MembershipCalls membership;
   private final Supervisor.Starter starter;
 
   /** The epoch of the last run; empty before the first one. */
   private Optional<Long> epoch = Optional.empty();
 
-  SameDataStarter(ServerConfig config, Membership membership, Supervisor.Starter starter) {
+  SameDataStarter(ServerConfig config, MembershipCalls membership, Supervisor.Starter starter) {
     this.config = config;
     this.membership = membership;
     this.starter = starter;
@@ -48,6 +48,6 @@ final class SameDataStarter implements Supervisor.Starter {
   }
 
   private boolean canRejoin() {
-    return config.autoRejoin() && membership.standingOf(config.id()) != Membership.Standing.UNKNOWN;
+    return config.autoRejoin() && membership.standingOf(config.id()) != MembershipCalls.Standing.UNKNOWN;
   }
 }

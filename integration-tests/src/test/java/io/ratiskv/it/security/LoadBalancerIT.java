@@ -14,7 +14,7 @@ import io.ratiskv.client.Tls;
 import io.ratiskv.client.internal.net.Channels;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.client.internal.net.NetworkThreads;
-import io.ratiskv.client.internal.net.TlsFiles;
+import io.ratiskv.client.internal.net.ClientTlsFiles;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.process.ServerProcess;
 import io.ratiskv.it.process.Tool;
@@ -151,7 +151,7 @@ class LoadBalancerIT {
     TlsFolder files = servers.files;
     Channels channels =
         new Channels(
-            new TlsFiles(
+            new ClientTlsFiles(
                 List.of(files.path("peers-ca.crt")),
                 files.path("billing.crt"),
                 files.path("billing.key")));

@@ -10,13 +10,13 @@ import org.apache.ratis.server.protocol.TermIndex;
 final class LifecycleTracker {
   private final RatisRaft raft;
   private final RaftServer.Division division;
-  private final Replay replay;
+  private final ReplayProgress replay;
 
   /** Creates the tracker. The server must have just started. */
   LifecycleTracker(RatisRaft raft) {
     this.raft = raft;
     this.division = raft.division;
-    this.replay = new Replay(raft.lastIndex(), Timeouts.of(division).request(), System.nanoTime());
+    this.replay = new ReplayProgress(raft.lastIndex(), Timeouts.of(division).request(), System.nanoTime());
   }
 
   Lifecycle now() {
@@ -43,8 +43,8 @@ final class LifecycleTracker {
         || (!replay.isDone() && replay.isRunning(position(applied.getIndex()), System.nanoTime()));
   }
 
-  private Replay.Position position(long applied) {
-    return new Replay.Position(
+  private ReplayProgress.Position position(long applied) {
+    return new ReplayProgress.Position(
         applied,
         division.getRaftLog().getLastCommittedIndex(),
         raft.lastIndex(),

@@ -257,7 +257,7 @@ public final class OfflineData implements AutoCloseable {
     raft.checkNewestSnapshot(log);
     OptionalLong start =
         log.entries() == 0 ? OptionalLong.empty() : OptionalLong.of(log.firstIndex());
-    Replay replay = new Replay(raft, startingState(start, scratch));
+    RestoredState replay = new RestoredState(raft, startingState(start, scratch));
     raft.readLog(replay::apply);
     return replay.view();
   }

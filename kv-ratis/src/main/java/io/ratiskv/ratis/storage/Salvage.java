@@ -171,13 +171,13 @@ public final class Salvage implements AutoCloseable {
     if (base != null && !isDatabase && part.index() == end(base).getIndex()) {
       return new Backup(base.file(), summary(base));
     }
-    Replay replay;
+    RestoredState replay;
     if (base == null) {
-      replay = new Replay(raft, null);
+      replay = new RestoredState(raft, null);
     } else if (isDatabase) {
-      replay = new Replay(raft, data.openDatabase());
+      replay = new RestoredState(raft, data.openDatabase());
     } else {
-      replay = new Replay(raft, data.loadNewestIntact(snapshotDirectory(), scratch));
+      replay = new RestoredState(raft, data.loadNewestIntact(snapshotDirectory(), scratch));
     }
     var unused = IntactLog.read(RaftLog.segments(raft.log(), file -> {}), end(base), replay::apply);
     return SnapshotSource.of(replay.view());

@@ -219,7 +219,7 @@ class SalvageTest {
       BackupFile.write(
           copy, out -> SnapshotWriter.write(SmallState.view(), out), LongSteps.logged());
     }
-    Replay replay = new Replay(raft, SnapshotReader.read(copy));
+    RestoredState replay = new RestoredState(raft, SnapshotReader.read(copy));
     for (LogEntryProto entry : SmallState.log(3, index)) {
       replay.apply(entry);
     }

@@ -5,7 +5,7 @@ import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.continuous.BackupDirectory;
 import io.ratiskv.cli.continuous.Point;
-import io.ratiskv.cli.continuous.Replay;
+import io.ratiskv.cli.continuous.BackupReplay;
 import io.ratiskv.cli.continuous.ReplayOptions;
 import io.ratiskv.statemachine.core.Lease;
 import io.ratiskv.statemachine.core.SnapshotView;
@@ -90,8 +90,8 @@ public final class PastStates {
   }
 
   /** Loads the full backup before the point. A temporary database goes into {@code scratch}. */
-  Replay replay(Path directory, Path scratch, Shell shell) throws IOException {
-    return Replay.before(open(directory), before, replay.storage(scratch), shell::note);
+  BackupReplay replay(Path directory, Path scratch, Shell shell) throws IOException {
+    return BackupReplay.before(open(directory), before, replay.storage(scratch), shell::note);
   }
 
   /**
@@ -115,8 +115,8 @@ public final class PastStates {
 
   private void readReplayed(Path directory, KeyRange keys, Shell shell, Entries entries)
       throws IOException {
-    try (Replay replayed = replay(directory, replay.storage().scratch(), shell)) {
-      Replay.Stop stop = replayed.run();
+    try (BackupReplay replayed = replay(directory, replay.storage().scratch(), shell)) {
+      BackupReplay.Stop stop = replayed.run();
       shell.note("stopped at " + stop);
       SnapshotWriter.Visitor visitor = withTtls(stop.view(), entries);
       try (KeyWalk walk = stop.view().values().walk(keys, false)) {

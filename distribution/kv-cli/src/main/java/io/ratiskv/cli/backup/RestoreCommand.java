@@ -4,7 +4,7 @@ import io.ratiskv.cli.config.Setting;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.continuous.BackupDirectory;
-import io.ratiskv.cli.continuous.Replay;
+import io.ratiskv.cli.continuous.BackupReplay;
 import io.ratiskv.cli.server.ServerOptions;
 import io.ratiskv.statemachine.core.snapshot.Backup;
 import io.ratiskv.statemachine.core.snapshot.BackupInput;
@@ -98,8 +98,8 @@ public final class RestoreCommand implements Callable<Integer> {
       throw new IOException(
           file + " is a directory, but not one that 'kv backup --continuous' wrote");
     }
-    try (Replay replay = past.replay(file, options.scratch(), shell)) {
-      Replay.Stop stop = replay.run();
+    try (BackupReplay replay = past.replay(file, options.scratch(), shell)) {
+      BackupReplay.Stop stop = replay.run();
       shell.say("stopped at " + stop);
       options.create(shell, RestoreProgress.of(SnapshotSource.of(stop.view()), shell), cluster);
     }

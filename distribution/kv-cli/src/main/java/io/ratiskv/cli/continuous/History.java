@@ -155,9 +155,9 @@ public final class History {
     FullBackup backup =
         since == null && !directory.backups().isEmpty()
             ? directory.backups().get(0)
-            : Replay.newestBefore(directory, since == null ? Limit.END : since);
+            : BackupReplay.newestBefore(directory, since == null ? Limit.END : since);
     while (backup != null) {
-      try (Replay replay = Replay.from(directory, backup, last, storage, steps)) {
+      try (BackupReplay replay = BackupReplay.from(directory, backup, last, storage, steps)) {
         if (reportUntilEnd(replay)) {
           break;
         }
@@ -168,7 +168,7 @@ public final class History {
               "the log ends at entry " + state.index() + ", before " + since.name());
         }
         if (replay.isAtEnd()) {
-          Replay.Stop logEnd = new Replay.Stop(state.view(), state.millis());
+          BackupReplay.Stop logEnd = new BackupReplay.Stop(state.view(), state.millis());
           String tear = replay.tear();
           if (tear != null) {
             gaps.accept(tear);
@@ -188,7 +188,7 @@ public final class History {
 
   /** Returns false if an entry before {@link #end}, or one for the sequel, is unavailable. */
   @SuppressWarnings("ReferenceEquality") // A replay replaces its state when it moves to disk.
-  private boolean reportUntilEnd(Replay replay) throws IOException {
+  private boolean reportUntilEnd(BackupReplay replay) throws IOException {
     ReplayState state = replay.state();
     Watcher watcher = null;
     while (continues(end.isReachedBy(state.index(), state.state().version()))) {

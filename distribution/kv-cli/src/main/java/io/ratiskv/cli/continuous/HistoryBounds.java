@@ -21,7 +21,7 @@ final class HistoryBounds {
       throws IOException {
     try {
       Limit limit = Limit.of(directory, since, notes);
-      var unused = Replay.newestBefore(directory, limit);
+      var unused = BackupReplay.newestBefore(directory, limit);
       return limit;
     } catch (PointException e) {
       List<FullBackup> backups = directory.backups();

@@ -29,7 +29,7 @@ public final class Rehearsal {
             .filter(backup -> backup.index() >= range.first().index())
             .filter(backup -> backup.index() <= range.last().index())
             .toList();
-    try (Replay replay = Replay.from(directory, backups.get(0), Limit.END, storage, steps)) {
+    try (BackupReplay replay = BackupReplay.from(directory, backups.get(0), Limit.END, storage, steps)) {
       for (FullBackup backup : backups.subList(1, backups.size())) {
         advance(replay, backup.index());
         if (!isEqual(replay.state().view(), backup, steps)) {
@@ -42,7 +42,7 @@ public final class Rehearsal {
     return backups.size() - 1;
   }
 
-  private static void advance(Replay replay, long index) throws IOException {
+  private static void advance(BackupReplay replay, long index) throws IOException {
     while (replay.state().index() < index) {
       CopiedEntry entry = replay.next();
       if (entry == null) {

@@ -20,7 +20,7 @@ final class CsvDelimiter {
   private static final List<Character> DELIMITERS = List.of('\t', ';', ',');
   private static final Pattern DECIMAL_COMMA = Pattern.compile("[-+]?[0-9][0-9.]*,[0-9]+");
 
-  private final TextFile file;
+  private final ImportFile file;
   private final @Nullable Boolean hasQuoting;
   private final boolean isNamedTsv;
 
@@ -30,7 +30,7 @@ final class CsvDelimiter {
    * @param hasQuoting whether quotes enclose cells; null if that is not known
    * @param isNamedTsv whether the file's name decides a tie in favor of the tab
    */
-  CsvDelimiter(TextFile file, @Nullable Boolean hasQuoting, boolean isNamedTsv) {
+  CsvDelimiter(ImportFile file, @Nullable Boolean hasQuoting, boolean isNamedTsv) {
     this.file = file;
     this.hasQuoting = hasQuoting;
     this.isNamedTsv = isNamedTsv;

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *     must pass the {@link QuoteCheck} in formats that often have no quoting
  */
 record CsvRows(
-    TextFile file, char delimiter, @Nullable Boolean hasHeader, @Nullable Boolean hasQuoting) {
+    ImportFile file, char delimiter, @Nullable Boolean hasHeader, @Nullable Boolean hasQuoting) {
   /** FastCSV always has a quote character. No cell of valid text starts with a low surrogate. */
   private static final char NO_QUOTE = Character.MIN_LOW_SURROGATE;
 

@@ -148,7 +148,7 @@ public final class ImportCommand extends DataCommand {
 
   private void importFile(KvClient kv, Path file) throws IOException {
     Warnings warnings = new Warnings(force);
-    Source source = source(TextFile.of(file, encoding));
+    Source source = source(ImportFile.of(file, encoding));
     Contents contents = validate(source, warnings);
     if (dryRun) {
       shell.note(name() + " is valid: " + Count.of(contents.rows(), "key"));
@@ -157,7 +157,7 @@ public final class ImportCommand extends DataCommand {
     }
   }
 
-  private Source source(TextFile file) throws IOException {
+  private Source source(ImportFile file) throws IOException {
     String name = name().toLowerCase(Locale.ROOT);
     boolean isJson =
         name.matches(".*\\.(json|jsonl|ndjson)") || JSON_START.matcher(file.start()).lookingAt();

@@ -64,7 +64,7 @@ final class JsonRows {
   }
 
   /** Passes each entry to the consumer, in the order of the file. */
-  static void read(TextFile file, Consumer<Row> rows, Warnings warnings) throws IOException {
+  static void read(ImportFile file, Consumer<Row> rows, Warnings warnings) throws IOException {
     read(file.open(null), rows, warnings, JsonRows::readTopLevel);
   }
 

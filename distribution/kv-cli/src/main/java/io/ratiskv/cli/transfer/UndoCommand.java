@@ -83,7 +83,7 @@ public final class UndoCommand implements Callable<Integer> {
     Progress progress = new Progress(shell, lines -> "validated " + lines + " lines so far");
     try (EarlierValues values = new EarlierValues();
         InputStream file = isInput ? null : Files.newInputStream(path);
-        Reader text = TextFile.openOnce(file == null ? shell.in() : file, e -> notText(name, e))) {
+        Reader text = ImportFile.openOnce(file == null ? shell.in() : file, e -> notText(name, e))) {
       return undo(new UndoPlan(text, values, progress), name).number();
     } catch (TemporaryFileException e) {
       throw rejected(String.valueOf(e.getMessage()), e);

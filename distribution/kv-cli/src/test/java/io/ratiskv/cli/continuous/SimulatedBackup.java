@@ -140,7 +140,7 @@ final class SimulatedBackup implements AutoCloseable {
   Map<String, String> restore(Point before) throws IOException {
     Map<String, String> keys = new TreeMap<>();
     var memory = new ReplayState.Storage(Long.MAX_VALUE, directory);
-    try (Replay replay = Replay.before(files(), before, memory, note -> {});
+    try (BackupReplay replay = BackupReplay.before(files(), before, memory, note -> {});
         KeyWalk walk = replay.run().view().values().walk(KeyRange.ALL, false)) {
       while (walk.next()) {
         keys.put(

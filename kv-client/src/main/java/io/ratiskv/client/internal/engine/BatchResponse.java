@@ -2,7 +2,7 @@ package io.ratiskv.client.internal.engine;
 
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.Failure.Kind;
-import io.ratiskv.client.internal.Refusals;
+import io.ratiskv.client.internal.RefusalFailures;
 import io.ratiskv.protocol.v1.BatchResult;
 import io.ratiskv.protocol.v1.OperationRefusal;
 import io.ratiskv.protocol.v1.TransactionResult;
@@ -52,8 +52,8 @@ public final class BatchResponse {
       return null;
     }
     return diskFullReason != null
-        ? Refusals.onFullDisk(refusal, diskFullReason)
-        : Refusals.failure(refusal);
+        ? RefusalFailures.onFullDisk(refusal, diskFullReason)
+        : RefusalFailures.failure(refusal);
   }
 
   /** Returns the version assigned to the write, even if it changed nothing. */

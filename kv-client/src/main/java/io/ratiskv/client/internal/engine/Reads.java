@@ -2,7 +2,7 @@ package io.ratiskv.client.internal.engine;
 
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.Failure.Kind;
-import io.ratiskv.client.internal.Refusals;
+import io.ratiskv.client.internal.RefusalFailures;
 import io.ratiskv.client.internal.leader.Backoff;
 import io.ratiskv.client.internal.leader.Connection;
 import io.ratiskv.client.internal.leader.Tuning;
@@ -295,8 +295,8 @@ final class Reads {
     if (writes != null && refusal.getCode() == Code.SESSION_EXPIRED) {
       // The session's writes can no longer be applied, so the read need not wait for them.
       writes.expire(request.session, by);
-    } else if (!Refusals.isRetryable(refusal.getCode())) {
-      fail(request, Refusals.failure(refusal), by);
+    } else if (!RefusalFailures.isRetryable(refusal.getCode())) {
+      fail(request, RefusalFailures.failure(refusal), by);
       return;
     }
     end(request, by);

@@ -2,7 +2,7 @@ package io.ratiskv.client.internal.engine;
 
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.Failure.Kind;
-import io.ratiskv.client.internal.Refusals;
+import io.ratiskv.client.internal.RefusalFailures;
 import io.ratiskv.client.internal.leader.Backoff;
 import io.ratiskv.client.internal.leader.Connection;
 import io.ratiskv.client.internal.leader.Tuning;
@@ -186,13 +186,13 @@ final class Resolves {
       settle(batch, position -> lost("the servers no longer retain the result"), by);
     } else {
       end(request, by);
-      if (Refusals.isRetryable(refusal.getCode())) {
+      if (RefusalFailures.isRetryable(refusal.getCode())) {
         long next = refusal.getCode() == Code.OUT_OF_ORDER ? refusal.getLimit() : 0;
         request.blockedBy = next < batch.sequence() ? next : 0;
         requests.put(batch, request);
         backoff.start(now);
       } else {
-        Failure failure = Refusals.failure(refusal);
+        Failure failure = RefusalFailures.failure(refusal);
         request.resolves.forEach(resolve -> completions.giveUp(resolve, failure));
       }
     }

@@ -1,7 +1,7 @@
 package io.ratiskv.client.internal.leader;
 
 import io.ratiskv.client.internal.Failure;
-import io.ratiskv.client.internal.Refusals;
+import io.ratiskv.client.internal.RefusalFailures;
 import io.ratiskv.client.internal.net.Endpoint;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.Welcome;
@@ -71,7 +71,7 @@ final class Probe implements Connection.Owner {
     if (message.hasWelcome()) {
       welcome = message.getWelcome();
     } else if (welcome == null && message.hasRefusal()) {
-      failure = Refusals.failure(message.getRefusal());
+      failure = RefusalFailures.failure(message.getRefusal());
     }
     consumed.run();
     onChange.run();

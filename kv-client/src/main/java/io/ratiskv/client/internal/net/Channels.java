@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param tls null for plaintext
  * @param client the value of {@link Headers#CLIENT} in every call; empty for none
  */
-public record Channels(@Nullable TlsFiles tls, String client) {
+public record Channels(@Nullable ClientTlsFiles tls, String client) {
   /** Opens plaintext connections. */
   public static final Channels PLAIN = new Channels(null);
 
@@ -39,7 +39,7 @@ public record Channels(@Nullable TlsFiles tls, String client) {
   /** How long a single call waits for an address of a host name, unless that is the last one. */
   private static final int NEXT_ADDRESS_MILLIS = 2000;
 
-  public Channels(@Nullable TlsFiles tls) {
+  public Channels(@Nullable ClientTlsFiles tls) {
     this(tls, "");
   }
 

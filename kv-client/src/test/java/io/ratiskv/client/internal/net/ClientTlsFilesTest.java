@@ -17,14 +17,14 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class TlsFilesTest {
+class ClientTlsFilesTest {
   @TempDir Path directory;
 
   /** The context is cached because building it takes longer than connecting. */
   @Test
   void theTlsContextIsRebuiltOnlyWhenAFileChanges() throws Exception {
     Path file = Files.writeString(directory.resolve("ca.crt"), certificate());
-    TlsFiles tls = new TlsFiles(List.of(file), null, null);
+    ClientTlsFiles tls = new ClientTlsFiles(List.of(file), null, null);
     SslContext first = tls.context();
     assertThat(tls.context()).isSameAs(first);
 
@@ -53,25 +53,25 @@ class TlsFilesTest {
     Path glibc = Files.writeString(proc.resolve("debian"), line + "/usr/lib/libc.so.6\n");
     Path musl = Files.writeString(proc.resolve("alpine"), line + "/lib/ld-musl-aarch64.so.1\n");
 
-    assertThat(TlsFiles.prefersNative(glibc.toString())).isTrue();
-    assertThat(TlsFiles.prefersNative(proc.resolve("absent").toString())).isTrue();
-    assertThat(TlsFiles.prefersNative(musl.toString())).isFalse();
+    assertThat(ClientTlsFiles.prefersNative(glibc.toString())).isTrue();
+    assertThat(ClientTlsFiles.prefersNative(proc.resolve("absent").toString())).isTrue();
+    assertThat(ClientTlsFiles.prefersNative(musl.toString())).isFalse();
     if (OpenSsl.isAvailable()) {
-      System.setProperty(TlsFiles.PROVIDER, "native");
+      System.setProperty(ClientTlsFiles.PROVIDER, "native");
       try {
-        assertThat(TlsFiles.prefersNative(musl.toString())).isTrue();
+        assertThat(ClientTlsFiles.prefersNative(musl.toString())).isTrue();
       } finally {
-        System.clearProperty(TlsFiles.PROVIDER);
+        System.clearProperty(ClientTlsFiles.PROVIDER);
       }
     }
   }
 
   private static SslContext contextWith(String provider) {
-    System.setProperty(TlsFiles.PROVIDER, provider);
+    System.setProperty(ClientTlsFiles.PROVIDER, provider);
     try {
-      return new TlsFiles(List.of(), null, null).context();
+      return new ClientTlsFiles(List.of(), null, null).context();
     } finally {
-      System.clearProperty(TlsFiles.PROVIDER);
+      System.clearProperty(ClientTlsFiles.PROVIDER);
     }
   }
 

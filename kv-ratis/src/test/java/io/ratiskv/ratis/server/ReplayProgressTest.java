@@ -2,16 +2,16 @@ package io.ratiskv.ratis.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ratiskv.ratis.server.Replay.Position;
+import io.ratiskv.ratis.server.ReplayProgress.Position;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-class ReplayTest {
+class ReplayProgressTest {
   private static final Duration PATIENCE = Duration.ofSeconds(3);
   private static final long LATER = PATIENCE.toNanos();
 
   /** The replay of a server that restarted with a log up to index 100. */
-  private final Replay restarted = new Replay(100, PATIENCE, 0);
+  private final ReplayProgress restarted = new ReplayProgress(100, PATIENCE, 0);
 
   private static Position follower(long applied, long lastIndex) {
     return new Position(applied, lastIndex, lastIndex, 1, true, true);
@@ -43,7 +43,7 @@ class ReplayTest {
 
   @Test
   void aJoiningServerReplaysUpToTheEntryThatAddsIt() {
-    Replay joiner = new Replay(-1, PATIENCE, 0);
+    ReplayProgress joiner = new ReplayProgress(-1, PATIENCE, 0);
 
     assertThat(joiner.isRunning(new Position(50, 50, 50, 1, false, false), LATER)).isTrue();
     assertThat(joiner.isRunning(new Position(50, 80, 80, 80, true, true), LATER)).isTrue();

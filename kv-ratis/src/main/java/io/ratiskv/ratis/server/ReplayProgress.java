@@ -6,7 +6,7 @@ import java.time.Duration;
  * Decides when a server has replayed the log that it started with or, if it is joining, the log up
  * to the entry that adds it. Thread-safe.
  */
-final class Replay {
+final class ReplayProgress {
   private final long lastIndexAtStart;
   private final long giveUpNanos;
   private volatile boolean isDone;
@@ -30,7 +30,7 @@ final class Replay {
    *
    * @param patience how long the server waits for a leader before it serves its snapshot
    */
-  Replay(long lastIndexAtStart, Duration patience, long nowNanos) {
+  ReplayProgress(long lastIndexAtStart, Duration patience, long nowNanos) {
     this.lastIndexAtStart = lastIndexAtStart;
     this.giveUpNanos = nowNanos + patience.toNanos();
   }

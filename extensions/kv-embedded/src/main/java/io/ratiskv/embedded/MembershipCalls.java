@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * Reads and changes the members of a cluster with the calls that {@code kv member} uses. Only the
  * cluster that the member's data directory belongs to accepts them. Thread-safe.
  */
-final class Membership {
+final class MembershipCalls {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
 
   /**
@@ -50,7 +50,7 @@ final class Membership {
    *
    * @param configured the members in the application's settings, which are asked for the leader
    */
-  Membership(String cluster, List<Member> configured, Path data, @Nullable Tls tls) {
+  MembershipCalls(String cluster, List<Member> configured, Path data, @Nullable Tls tls) {
     this.cluster = cluster;
     this.configured = configured;
     this.data = data;

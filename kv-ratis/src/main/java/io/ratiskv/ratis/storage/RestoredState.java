@@ -10,14 +10,14 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
 /** A stopped server's state, as the server restores it when it starts. Not thread-safe. */
-final class Replay {
+final class RestoredState {
   private final RaftDirectory raft;
   private final KvState state;
   private long term;
   private long index;
 
   /** Starts with a snapshot, or with the empty state. */
-  Replay(RaftDirectory raft, SnapshotReader.@Nullable Loaded snapshot) {
+  RestoredState(RaftDirectory raft, SnapshotReader.@Nullable Loaded snapshot) {
     this.raft = raft;
     state = snapshot == null ? KvState.empty() : snapshot.state();
     term = snapshot == null ? 0 : snapshot.term();

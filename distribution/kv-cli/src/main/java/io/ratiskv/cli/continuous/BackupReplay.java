@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Rebuilds past states: it loads one full backup, and applies the log after it as a server would.
  * Not thread-safe.
  */
-public final class Replay implements Closeable {
+public final class BackupReplay implements Closeable {
   /**
    * A state that the cluster had. It is valid until its replay is closed.
    *
@@ -43,7 +43,7 @@ public final class Replay implements Closeable {
   private final LogCursor log;
   private final Limit limit;
 
-  private Replay(
+  private BackupReplay(
       BackupDirectory directory, FullBackup backup, ReplayState state, LogCursor log, Limit limit) {
     this.backup = backup;
     this.directory = directory;
@@ -59,7 +59,7 @@ public final class Replay implements Closeable {
    * @param notes receives warnings and the progress
    * @throws PointException if there is no such backup, or it is corrupt
    */
-  public static Replay before(
+  public static BackupReplay before(
       BackupDirectory directory,
       @Nullable Point before,
       ReplayState.Storage storage,
@@ -90,7 +90,7 @@ public final class Replay implements Closeable {
     return found;
   }
 
-  static Replay from(
+  static BackupReplay from(
       BackupDirectory directory,
       FullBackup backup,
       Limit limit,
@@ -112,7 +112,7 @@ public final class Replay implements Closeable {
             .sum();
     LongSteps.Step progress = steps.begin("replaying the log", bytes);
     LogCursor log = new LogCursor(files, state.state().clusterEpoch(), state.index() + 1, progress);
-    return new Replay(directory, backup, state, log, limit);
+    return new BackupReplay(directory, backup, state, log, limit);
   }
 
   private static void load(ReplayState state, FullBackup backup, BackupDirectory directory)

@@ -18,7 +18,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A text file that can be read several times. Malformed bytes are errors, never replaced. */
-record TextFile(Path path, Charset charset) {
+record ImportFile(Path path, Charset charset) {
   private static final Charset UTF_32LE = Charset.forName("UTF-32LE");
   private static final int BUFFER = 1 << 16;
 
@@ -28,12 +28,12 @@ record TextFile(Path path, Charset charset) {
    * @param given the encoding of a file without a byte order mark; null for UTF-8 or UTF-16
    * @throws BadFileException if the file is not text in that encoding
    */
-  static TextFile of(Path path, @Nullable Charset given) throws IOException {
+  static ImportFile of(Path path, @Nullable Charset given) throws IOException {
     try (InputStream in = Files.newInputStream(path)) {
       PushbackInputStream whole = new PushbackInputStream(in, BUFFER);
       Charset charset = detect(whole, given);
       new CheckedText(whole, charset, UTF_8.equals(given), e -> e).transferTo(Writer.nullWriter());
-      return new TextFile(path, charset);
+      return new ImportFile(path, charset);
     }
   }
 

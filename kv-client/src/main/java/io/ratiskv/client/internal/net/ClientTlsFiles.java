@@ -23,8 +23,8 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.jspecify.annotations.Nullable;
 
 /** The client's TLS files. The context built from them is cached until one changes. Thread-safe. */
-public final class TlsFiles {
-  private static final ClientLog LOG = ClientLog.of(TlsFiles.class);
+public final class ClientTlsFiles {
+  private static final ClientLog LOG = ClientLog.of(ClientTlsFiles.class);
 
   /** The system property that chooses the TLS implementation: {@code native} or {@code jdk}. */
   static final String PROVIDER = "io.ratiskv.tls.provider";
@@ -55,7 +55,7 @@ public final class TlsFiles {
    * @param key the certificate's private key; null for none
    * @throws IllegalStateException if the property {@value #PROVIDER} names no usable provider
    */
-  public TlsFiles(List<Path> authorities, @Nullable Path certificate, @Nullable Path key) {
+  public ClientTlsFiles(List<Path> authorities, @Nullable Path certificate, @Nullable Path key) {
     this.authorities = authorities;
     this.certificate = certificate;
     this.key = key;

@@ -19,13 +19,13 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * Converts the servers' refusals to failures. Failures are logged, so they contain the length of a
  * value but never its bytes, even if the refusal does.
  */
-public final class Refusals {
+public final class RefusalFailures {
   public static final Failure FORBIDDEN =
       new Failure(Kind.DENIED, "the access rules do not permit this operation on this key");
 
   private static final int MAX_NAMED_KEYS = 10;
 
-  private Refusals() {}
+  private RefusalFailures() {}
 
   /** Returns the failure of a read whose key the access rules deny. */
   public static Failure forbiddenRead(ByteString key) {

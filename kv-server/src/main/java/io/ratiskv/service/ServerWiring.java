@@ -68,8 +68,8 @@ import org.slf4j.LoggerFactory;
  * log entries, and replies to them. This class only wires the components together and runs their
  * periodic checks. It neither starts nor stops the Ratis server.
  */
-public final class KvService implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(KvService.class);
+public final class ServerWiring implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(ServerWiring.class);
 
   /** How long {@link #close} waits for requests in progress. */
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -109,7 +109,7 @@ public final class KvService implements AutoCloseable {
    * @param fatal notified when the server cannot continue
    * @param check an additional check, run twice per second; must not block
    */
-  public KvService(
+  public ServerWiring(
       RatisRaft raft,
       BootstrapState self,
       InetSocketAddress address,
