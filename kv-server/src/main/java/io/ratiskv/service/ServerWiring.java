@@ -1,5 +1,6 @@
 package io.ratiskv.service;
 
+import io.ratiskv.service.commit.ClusterClock;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.protocol.ClusterIdentity;
 import io.ratiskv.protocol.FeatureLevel;
@@ -138,23 +139,24 @@ public final class ServerWiring implements AutoCloseable {
     readIndex = new ReadIndex(raft, outgoing, gate);
     FleetLimits fleet =
         FleetLimits.of(security == null ? ClientLimits.DEFAULT : security.config().limits());
-    committer = new Committer(limits, fleet, raft, readIndex, metrics, System::nanoTime);
+    ClusterClock clock = new ClusterClock(raft, System::nanoTime);
+    committer = new Committer(limits, fleet, raft, clock, readIndex, metrics, System::nanoTime);
 
     // Clients
     RequestMetrics requests = new RequestMetrics(metrics);
     OpenSessions sessions =
-        new OpenSessions(committer, requests, limits.streamRequests(), System::nanoTime);
-    scans = new Scans(identity, committer, requests, limits.scans(), Scans.TIMEOUT);
+        new OpenSessions(committer, raft, fleet, requests, limits.streamRequests(), System::nanoTime);
+    scans = new Scans(identity, committer, raft, clock, requests, limits.scans(), Scans.TIMEOUT);
     int maxWatches = fleet.scale(limits.watches());
     watches =
         new Watches(
-            identity, committer, requests, maxWatches, limits.watchBytes(), Watches.PROGRESS);
+            identity, committer, raft, requests, maxWatches, limits.watchBytes(), Watches.PROGRESS);
     KvGrpcService clients =
         new KvGrpcService(
-            identity, () -> cluster.get().epoch(), committer, sessions, scans, watches, security);
+            identity, () -> cluster.get().epoch(), committer, raft, clock, sessions, scans, watches, security);
 
     // Monitoring
-    diagnostics = new DiagnosticsHandler(committer, clients.clients());
+    diagnostics = new DiagnosticsHandler(committer, raft, clock, clients.clients());
     disk = new DiskUsage(raft);
     memberDisks = new MemberDisks(raft, () -> disk.sizes().space(), outgoing, cluster);
     UnreachablePeers silent = new UnreachablePeers(raft);
@@ -216,7 +218,7 @@ public final class ServerWiring implements AutoCloseable {
             clients::announceLeader,
             clients.clients()::check,
             snapshots::check,
-            new ExpiryTrigger(() -> raft.state().nextExpiryMillis(), committer)::check,
+            new ExpiryTrigger(() -> raft.state().nextExpiryMillis(), committer, raft, clock)::check,
             silent::check,
             recent::measure,
             () -> spaceWarnings.check(status),

@@ -44,7 +44,7 @@ final class ExpectedWatches {
             .toList();
     if (!ranges.isEmpty() && pending.tryAcquire(ranges.size())) {
       Announcement announcement =
-          new Announcement(ranges, watches.committer.raft().state().version());
+          new Announcement(ranges, watches.raft.state().version());
       Refusal.Builder refusal = watches.committer.staleReads().offerAndServe(announcement);
       if (refusal != null) {
         announcement.refused(refusal);

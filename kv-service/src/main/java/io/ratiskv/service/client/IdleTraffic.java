@@ -1,5 +1,8 @@
 package io.ratiskv.service.client;
 
+import io.ratiskv.service.commit.FleetLimits;
+import io.ratiskv.service.commit.ClusterClock;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.service.commit.Committer;
@@ -29,13 +32,15 @@ final class IdleTraffic {
   /** A larger batch is not decoded again to look for renewals. */
   private static final int MAX_BATCH_BYTES = 4 << 10;
 
-  private final Committer committer;
+  private final Raft raft;
+  private final ClusterClock clock;
   private boolean hasSentBatch;
   private long lastBatchNanos;
   private long nextPingNanos;
 
-  IdleTraffic(Committer committer, long now) {
-    this.committer = committer;
+  IdleTraffic(Raft raft, ClusterClock clock, long now) {
+    this.raft = raft;
+    this.clock = clock;
     this.nextPingNanos = now;
   }
 
@@ -71,7 +76,7 @@ final class IdleTraffic {
 
   /** Returns whether less than a third of the TTL is left. Clients renew with two thirds left. */
   private boolean isLate(Operation renewal) {
-    long deadline = committer.raft().state().leaseDeadlineMillis(renewal.getLease());
-    return deadline - committer.clock().millis() < renewal.getMillis() / 3;
+    long deadline = raft.state().leaseDeadlineMillis(renewal.getLease());
+    return deadline - clock.millis() < renewal.getMillis() / 3;
   }
 }

@@ -1,5 +1,8 @@
 package io.ratiskv.service.client;
 
+import io.ratiskv.service.commit.FleetLimits;
+import io.ratiskv.service.commit.ClusterClock;
+import io.ratiskv.ratis.Raft;
 import com.sun.management.OperatingSystemMXBean;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Condition;
@@ -47,13 +50,14 @@ public final class Scans extends RangeCalls<Scans.Scan> {
 
   public Scans(
       ServerIdentity identity,
-      Committer committer,
+      Committer committer, Raft raft, ClusterClock clock,
       RequestMetrics requests,
       int limit,
       Duration timeout) {
-    super("scans", identity, committer, requests, limit, CHECK_PERIOD);
+    super("scans", identity, committer, raft, requests, limit, CHECK_PERIOD);
     this.timeout = timeout;
-    this.sharedViews = new Views(identity, committer, requests, limit, open::size);
+    this.clusterClock = clock;
+    this.sharedViews = new Views(identity, committer, raft, requests, limit, open::size);
   }
 
   @Override
@@ -132,7 +136,7 @@ public final class Scans extends RangeCalls<Scans.Scan> {
       if (rejectIfTooEarly(state)) {
         return;
       }
-      ScanPages found = new ScanPages(range, conditions, state, committer.clock().millis());
+      ScanPages found = new ScanPages(range, conditions, state, clusterClock.millis());
       later(
           found,
           () -> {

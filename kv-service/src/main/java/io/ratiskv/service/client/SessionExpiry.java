@@ -1,5 +1,7 @@
 package io.ratiskv.service.client;
 
+import io.ratiskv.service.commit.ClusterClock;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.ExpireSession;
 import io.ratiskv.protocol.v1.Refusal;
@@ -43,6 +45,8 @@ final class SessionExpiry {
   private static final Logger LOG = LoggerFactory.getLogger(SessionExpiry.class);
 
   private final Committer committer;
+  private final Raft raft;
+  private final FleetLimits fleet;
   private final Collection<ClientStream> streams;
   private final LongSupplier nanoTime;
 
@@ -57,8 +61,10 @@ final class SessionExpiry {
   /** A session, the log index of its last command, and when it was first seen without a stream. */
   private record Abandoned(long id, String principal, long lastIndex, long sinceNanos) {}
 
-  SessionExpiry(Committer committer, Collection<ClientStream> streams, LongSupplier nanoTime) {
+  SessionExpiry(Committer committer, Raft raft, FleetLimits fleet, Collection<ClientStream> streams, LongSupplier nanoTime) {
     this.committer = committer;
+    this.raft = raft;
+    this.fleet = fleet;
     this.streams = streams;
     this.nanoTime = nanoTime;
     this.sweptNanos = nanoTime.getAsLong();
@@ -66,7 +72,7 @@ final class SessionExpiry {
 
   /** Proposes the expiries that are due. Call it a few times per second. */
   void check(boolean isLeader) {
-    KvState state = committer.raft().state();
+    KvState state = raft.state();
     long now = nanoTime.getAsLong();
     long ttlNanos = TimeUnit.MILLISECONDS.toNanos(state.parameters().sessionTtlMillis());
     if (!isLeader) {
@@ -108,7 +114,6 @@ final class SessionExpiry {
     Comparator<Abandoned> newestFirst =
         Comparator.comparingLong((Abandoned session) -> now - session.sinceNanos())
             .thenComparingLong(session -> -session.lastIndex());
-    FleetLimits limits = committer.fleetLimits();
     Map<String, Integer> perPrincipal = new HashMap<>();
     int kept = 0;
     int proposals = 0;
@@ -116,7 +121,7 @@ final class SessionExpiry {
     for (Abandoned session : abandoned.values().stream().sorted(newestFirst).toList()) {
       String principal = session.principal();
       int ofPrincipal = principal.isEmpty() ? 0 : perPrincipal.merge(principal, 1, Integer::sum);
-      boolean isKept = kept < limits.clients() && ofPrincipal <= limits.clientsPerPrincipal();
+      boolean isKept = kept < fleet.clients() && ofPrincipal <= fleet.clientsPerPrincipal();
       kept += isKept ? 1 : 0;
       long lifetime = isKept ? ttlNanos : Math.min(ttlNanos, GRACE_NANOS);
       long left = lifetime - (now - session.sinceNanos());

@@ -1,5 +1,8 @@
 package io.ratiskv.service.client;
 
+import io.ratiskv.service.commit.FleetLimits;
+import io.ratiskv.service.commit.ClusterClock;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
@@ -64,11 +67,11 @@ final class Views extends RangeCalls<Views.View> {
 
   Views(
       ServerIdentity identity,
-      Committer committer,
+      Committer committer, Raft raft,
       RequestMetrics requests,
       int limit,
       IntSupplier openScans) {
-    super("views", identity, committer, requests, limit, Scans.CHECK_PERIOD);
+    super("views", identity, committer, raft, requests, limit, Scans.CHECK_PERIOD);
     this.identity = identity;
     this.openScans = openScans;
     this.nestedLimit = (long) limit * MAX_NESTING;
@@ -276,7 +279,7 @@ final class Views extends RangeCalls<Views.View> {
         return;
       }
       // Views count the scans but not the reverse, so views give way when the heap is short.
-      long retained = frozen.retainedBytes(committer.raft().state(), views + openScans.getAsInt());
+      long retained = frozen.retainedBytes(raft.state(), views + openScans.getAsInt());
       long allowed = maxRetainedBytes();
       if (frozen.isRevoked()) {
         revoke(

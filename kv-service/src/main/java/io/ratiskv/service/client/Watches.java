@@ -1,5 +1,8 @@
 package io.ratiskv.service.client;
 
+import io.ratiskv.service.commit.FleetLimits;
+import io.ratiskv.service.commit.ClusterClock;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
@@ -47,12 +50,12 @@ public final class Watches extends RangeCalls<Watch> {
 
   public Watches(
       ServerIdentity identity,
-      Committer committer,
+      Committer committer, Raft raft,
       RequestMetrics requests,
       int limit,
       long maxBytes,
       Duration progress) {
-    super("watches", identity, committer, requests, limit, progress.dividedBy(10));
+    super("watches", identity, committer, raft, requests, limit, progress.dividedBy(10));
     this.maxBytes = maxBytes;
     this.progress = progress;
   }
@@ -98,7 +101,7 @@ public final class Watches extends RangeCalls<Watch> {
   }
 
   private void closeAll() {
-    endAll(committer.raft().notLeader());
+    endAll(raft.notLeader());
     if (history != null) {
       history.watched().clear();
     }
@@ -128,7 +131,7 @@ public final class Watches extends RangeCalls<Watch> {
    * old values of a deletion therefore fit however large they are.
    */
   private long freeHeapBytes(ChangeHistory of) {
-    long used = committer.raft().state().heapBytes();
+    long used = raft.state().heapBytes();
     peakHeapBytes = Math.max(peakHeapBytes, used);
     return maxBytes(of) + peakHeapBytes - used;
   }
@@ -140,7 +143,7 @@ public final class Watches extends RangeCalls<Watch> {
 
   @Override
   void check() {
-    if (!committer.raft().isLeader() || committer.raft().state().history() != history) {
+    if (!raft.isLeader() || raft.state().history() != history) {
       sendVersion();
       closeAll();
     }

@@ -1,5 +1,8 @@
 package io.ratiskv.service.diagnostics;
 
+import io.ratiskv.service.commit.FleetLimits;
+import io.ratiskv.service.commit.ClusterClock;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.protocol.v1.ClientList;
 import io.ratiskv.protocol.v1.DiagnosticsGrpc;
 import io.ratiskv.protocol.v1.LeasedKeyList;
@@ -37,6 +40,8 @@ public final class DiagnosticsHandler extends DiagnosticsGrpc.DiagnosticsImplBas
   private static final long LISTING_PAUSE_MILLIS = 1;
 
   private final Committer committer;
+  private final Raft raft;
+  private final ClusterClock clock;
   private final Clients clients;
   private final TaskThread thread = new TaskThread("kv-diagnostics");
   private final Semaphore calls = new Semaphore(MAX_CALLS);
@@ -50,8 +55,10 @@ public final class DiagnosticsHandler extends DiagnosticsGrpc.DiagnosticsImplBas
     default void end() {}
   }
 
-  public DiagnosticsHandler(Committer committer, Clients clients) {
+  public DiagnosticsHandler(Committer committer, Raft raft, ClusterClock clock, Clients clients) {
     this.committer = committer;
+    this.raft = raft;
+    this.clock = clock;
     this.clients = clients;
   }
 
@@ -62,7 +69,7 @@ public final class DiagnosticsHandler extends DiagnosticsGrpc.DiagnosticsImplBas
 
   @Override
   public void listLeasedKeys(ListLeasedKeysRequest request, StreamObserver<LeasedKeyList> out) {
-    start(out, LISTING_PAUSE_MILLIS, () -> new LeasedKeyListing(committer, clients, request)::step);
+    start(out, LISTING_PAUSE_MILLIS, () -> new LeasedKeyListing(raft, clock, clients, request)::step);
   }
 
   @Override

@@ -1,5 +1,8 @@
 package io.ratiskv.service.diagnostics;
 
+import io.ratiskv.service.commit.FleetLimits;
+import io.ratiskv.service.commit.ClusterClock;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.ClientInfo;
 import io.ratiskv.protocol.v1.LeasedKeyList;
@@ -31,7 +34,8 @@ final class LeasedKeyListing {
       Comparator.comparingLong(LeasedKeyList.Row::getVersion)
           .thenComparing(LeasedKeyList.Row::getKey, ByteString.unsignedLexicographicalComparator());
 
-  private final Committer committer;
+  private final Raft raft;
+  private final ClusterClock clock;
   private final Clients clients;
   private final ByteString prefix;
   private final Iterator<Long> remaining;
@@ -43,11 +47,12 @@ final class LeasedKeyListing {
   private final List<Lease> leases = new ArrayList<>();
   private @Nullable Lookup values;
 
-  LeasedKeyListing(Committer committer, Clients clients, ListLeasedKeysRequest request) {
-    this.committer = committer;
+  LeasedKeyListing(Raft raft, ClusterClock clock, Clients clients, ListLeasedKeysRequest request) {
+    this.raft = raft;
+    this.clock = clock;
     this.clients = clients;
     this.prefix = request.getPrefix();
-    this.remaining = committer.raft().state().leaseIndex().ids().iterator();
+    this.remaining = raft.state().leaseIndex().ids().iterator();
     this.rows = new TopRows<>(request.getLimit(), OLDEST_FIRST);
   }
 
@@ -56,7 +61,7 @@ final class LeasedKeyListing {
     keys.clear();
     leases.clear();
     values = null;
-    if (!committer.raft().readAt(0, this::capture) || values == null) {
+    if (!raft.readAt(0, this::capture) || values == null) {
       throw AdminFailures.retryable("the server is loading its state");
     }
     try (Lookup captured = values) {
@@ -94,7 +99,7 @@ final class LeasedKeyListing {
     return LeasedKeyList.Row.newBuilder()
         .setKey(key.toByteString())
         .setVersion(value.version())
-        .setExpiresAfterMillis(Math.max(1, lease.deadlineMillis() - committer.clock().millis()))
+        .setExpiresAfterMillis(Math.max(1, lease.deadlineMillis() - clock.millis()))
         .setClient(
             holder == null
                 ? ClientInfo.newBuilder().setPrincipal(lease.principal()).build()

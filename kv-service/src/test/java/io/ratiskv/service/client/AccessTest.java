@@ -1,5 +1,6 @@
 package io.ratiskv.service.client;
 
+import io.ratiskv.service.commit.FleetLimits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -63,14 +64,7 @@ class AccessTest {
     Quotas quotas = new Quotas(limits, () -> 0);
     RequestMetrics metrics = new RequestMetrics(registry);
     KvGrpcService service =
-        new KvGrpcService(
-            new ServerIdentity("c", "n1"),
-            () -> committer.raft().state().clusterEpoch(),
-            committer,
-            new OpenSessions(committer, metrics, 100, System::nanoTime),
-            ScanTest.scans(committer, 1),
-            WatchTest.watches(committer, 1),
-            null);
+        new KvGrpcService(new ServerIdentity("c", "n1"), () -> raft.state().clusterEpoch(), committer, raft, raft.clock(), new OpenSessions(committer, raft, FleetLimits.of(ClientLimits.DEFAULT), metrics, 100, System::nanoTime), ScanTest.scans(committer, raft, 1), WatchTest.watches(committer, raft, 1), null);
     StreamObserver<ClientMessage> handler =
         service.connect(
             new Authorizer(

@@ -1,5 +1,6 @@
 package io.ratiskv.service.client;
 
+import io.ratiskv.service.commit.FleetLimits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -26,15 +27,7 @@ class AnnouncementsTest {
   private final Quotas oneStream = new Quotas(new ClientLimits(10, 1, 0), System::nanoTime);
   private final FakeCall<ServerMessage> subscriber = new FakeCall<>();
   private final KvGrpcService service =
-      new KvGrpcService(
-          new ServerIdentity("c", "n1"),
-          () -> committer.raft().state().clusterEpoch(),
-          committer,
-          new OpenSessions(
-              committer, new RequestMetrics(new PrometheusRegistry()), 1, System::nanoTime),
-          ScanTest.scans(committer, 1),
-          WatchTest.watches(committer, 1),
-          null);
+      new KvGrpcService(new ServerIdentity("c", "n1"), () -> raft.state().clusterEpoch(), committer, raft, raft.clock(), new OpenSessions(committer, raft, FleetLimits.of(ClientLimits.DEFAULT), new RequestMetrics(new PrometheusRegistry()), 1, System::nanoTime), ScanTest.scans(committer, raft, 1), WatchTest.watches(committer, raft, 1), null);
 
   @Test
   void eachNewLeaderIsAnnouncedOnceAndOnlyToTheClientsThatAsked() {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 class IdleTrafficTest {
   private final FakeRaft raft = new FakeRaft();
-  private final IdleTraffic idle = new IdleTraffic(raft.committer(), 0);
+  private final IdleTraffic idle = new IdleTraffic(raft, raft.clock(), 0);
   private long now;
 
   @BeforeEach

@@ -1,5 +1,7 @@
 package io.ratiskv.service.client;
 
+import io.ratiskv.service.security.ClientLimits;
+import io.ratiskv.service.commit.FleetLimits;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -36,7 +38,7 @@ class ScanCallTest {
 
   private final FakeRaft raft = new FakeRaft();
   private final Committer committer = raft.committer();
-  private final Scans scans = ScanTest.scans(committer, 10);
+  private final Scans scans = ScanTest.scans(committer, raft, 10);
   private Server server;
   private ManagedChannel channel;
 
@@ -69,15 +71,7 @@ class ScanCallTest {
   @BeforeEach
   void start() throws Exception {
     KvGrpcService service =
-        new KvGrpcService(
-            new ServerIdentity("c", "n1"),
-            () -> committer.raft().state().clusterEpoch(),
-            committer,
-            new OpenSessions(
-                committer, new RequestMetrics(new PrometheusRegistry()), 1, System::nanoTime),
-            scans,
-            WatchTest.watches(committer, 1),
-            null);
+        new KvGrpcService(new ServerIdentity("c", "n1"), () -> raft.state().clusterEpoch(), committer, raft, raft.clock(), new OpenSessions(committer, raft, FleetLimits.of(ClientLimits.DEFAULT), new RequestMetrics(new PrometheusRegistry()), 1, System::nanoTime), scans, WatchTest.watches(committer, raft, 1), null);
     InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     server = NettyServerBuilder.forAddress(any).flowControlWindow(Limits.MAX_MESSAGE_BYTES).directExecutor().addService(service).build().start();
     channel =

@@ -40,18 +40,17 @@ class ScanTest {
   private final FakeRaft raft = new FakeRaft();
   private final FakeClient client = new FakeClient();
   private final Committer committer = raft.committer();
-  private final Scans scans = scans(committer, 2);
+  private final Scans scans = scans(committer, raft, 2);
   private final Authorizer fullAccess = authorizer(ClientLimits.DEFAULT, "client/billing read *");
   private long sequence;
 
-  static Scans scans(Committer committer, int limit) {
-    return scans(committer, limit, Scans.TIMEOUT);
+  static Scans scans(Committer committer, FakeRaft raft, int limit) {
+    return scans(committer, raft, limit, Scans.TIMEOUT);
   }
 
-  private static Scans scans(Committer committer, int limit, Duration timeout) {
+  private static Scans scans(Committer committer, FakeRaft raft, int limit, Duration timeout) {
     ServerIdentity identity = new ServerIdentity("c", "n1");
-    return new Scans(
-        identity, committer, new RequestMetrics(new PrometheusRegistry()), limit, timeout);
+    return new Scans(identity, committer, raft, raft.clock(), new RequestMetrics(new PrometheusRegistry()), limit, timeout);
   }
 
   private static Authorizer authorizer(ClientLimits limits, String rule) {
@@ -269,7 +268,7 @@ class ScanTest {
 
   @Test
   void aReadyClientGetsTheNextPageOnlyAfterTheThrottlingDelay() throws Exception {
-    try (Scans throttled = scans(committer, 2)) {
+    try (Scans throttled = scans(committer, raft, 2)) {
       throttled.pace = (workNanos, writes) -> Duration.ofHours(1).toNanos();
       FakeCall<ScanReply> large = new FakeCall<>();
       throttled.begin(ScanRequest.getDefaultInstance(), fullAccess, large);
@@ -409,7 +408,7 @@ class ScanTest {
 
   @Test
   void aScanTimesOutIfItsClientStopsReading() throws Exception {
-    try (Scans shortTimeout = scans(committer, 1, Duration.ofMillis(1))) {
+    try (Scans shortTimeout = scans(committer, raft, 1, Duration.ofMillis(1))) {
       FakeCall<ScanReply> call = new FakeCall<>();
       call.setReady(false);
       shortTimeout.begin(ScanRequest.getDefaultInstance(), fullAccess, call);

@@ -1,5 +1,7 @@
 package io.ratiskv.service.client;
 
+import io.ratiskv.service.security.ClientLimits;
+import io.ratiskv.service.commit.FleetLimits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -23,15 +25,7 @@ class UnknownFieldsTest {
   private final FakeRaft raft = new FakeRaft();
   private final Committer committer = raft.committer();
   private final KvGrpcService service =
-      new KvGrpcService(
-          new ServerIdentity("c", "n1"),
-          () -> committer.raft().state().clusterEpoch(),
-          committer,
-          new OpenSessions(
-              committer, new RequestMetrics(new PrometheusRegistry()), 100, System::nanoTime),
-          ScanTest.scans(committer, 1),
-          WatchTest.watches(committer, 1),
-          null);
+      new KvGrpcService(new ServerIdentity("c", "n1"), () -> raft.state().clusterEpoch(), committer, raft, raft.clock(), new OpenSessions(committer, raft, FleetLimits.of(ClientLimits.DEFAULT), new RequestMetrics(new PrometheusRegistry()), 100, System::nanoTime), ScanTest.scans(committer, raft, 1), WatchTest.watches(committer, raft, 1), null);
 
   @BeforeEach
   void start() {

@@ -31,7 +31,7 @@ class ViewsTest {
   private final FakeRaft raft = new FakeRaft();
   private final FakeClient client = new FakeClient();
   private final Committer committer = raft.committer();
-  private final Scans scans = ScanTest.scans(committer, 1);
+  private final Scans scans = ScanTest.scans(committer, raft, 1);
   private final Views views = scans.sharedViews;
   private final DiskState disk = new PointDatabase().emptyState();
   private Quotas quotas = new Quotas(ClientLimits.DEFAULT, () -> 0);

@@ -41,26 +41,20 @@ class WatchTest {
   private final FakeClient client = new FakeClient();
   private final Committer committer = raft.committer();
   private volatile AccessRules rules = AccessRules.parse(List.of("client/billing read b/"));
-  private Watches watches = watches(committer, 2, Duration.ofSeconds(1));
+  private Watches watches = watches(committer, raft, 2, Duration.ofSeconds(1));
   private long sequence;
 
-  static Watches watches(Committer committer, int limit) {
-    return watches(committer, limit, Duration.ofSeconds(1));
+  static Watches watches(Committer committer, FakeRaft raft, int limit) {
+    return watches(committer, raft, limit, Duration.ofSeconds(1));
   }
 
-  private static Watches watches(Committer committer, int limit, Duration progress) {
-    return watches(committer, limit, 1 << 30, progress);
+  private static Watches watches(Committer committer, FakeRaft raft, int limit, Duration progress) {
+    return watches(committer, raft, limit, 1 << 30, progress);
   }
 
-  private static Watches watches(Committer committer, int limit, long maxBytes, Duration progress) {
+  private static Watches watches(Committer committer, FakeRaft raft, int limit, long maxBytes, Duration progress) {
     ServerIdentity identity = new ServerIdentity("c", "n1");
-    return new Watches(
-        identity,
-        committer,
-        new RequestMetrics(new PrometheusRegistry()),
-        limit,
-        maxBytes,
-        progress);
+    return new Watches(identity, committer, raft, new RequestMetrics(new PrometheusRegistry()), limit, maxBytes, progress);
   }
 
   @BeforeEach
@@ -211,7 +205,7 @@ class WatchTest {
   @Test
   void changesInEntriesOfAnySizeArriveWithoutThePeriodicCheck() throws Exception {
     watches.close();
-    watches = watches(committer, 2, Duration.ofHours(1));
+    watches = watches(committer, raft, 2, Duration.ofHours(1));
     FakeCall<WatchReply> call = begin(range().setAfterVersion(3));
     List<String> expected = new ArrayList<>();
     for (int size : new int[] {1, 15, 16, 1, 100, 100, 15}) {
@@ -322,7 +316,7 @@ class WatchTest {
 
   private void keepChangesIndefinitely() {
     watches.close();
-    watches = watches(committer, 2, Duration.ofHours(1));
+    watches = watches(committer, raft, 2, Duration.ofHours(1));
   }
 
   private void awaitDispatch() throws Exception {
@@ -519,7 +513,7 @@ class WatchTest {
   @Test
   void aChangesOnlyWatchFailsIfItsBacklogExceedsTheServersLimit() throws Exception {
     watches.close();
-    watches = watches(committer, 2, 5 << 20, Duration.ofHours(1));
+    watches = watches(committer, raft, 2, 5 << 20, Duration.ofHours(1));
     FakeCall<WatchReply> slow = begin(changesAfter(3));
     slow.setReady(false);
     flood("b/large");
@@ -549,7 +543,7 @@ class WatchTest {
   @Test
   void anIdleWatchReceivesTheServersCurrentVersion() throws Exception {
     watches.close();
-    watches = watches(committer, 2, Duration.ofMillis(20));
+    watches = watches(committer, raft, 2, Duration.ofMillis(20));
     FakeCall<WatchReply> call = begin(range().setAfterVersion(3));
     write(put("a", "x"));
     await().until(() -> call.sent().contains(WatchReply.newBuilder().setVersion(4).build()));
@@ -559,7 +553,7 @@ class WatchTest {
   @Test
   void aWatchIsClosedIfItsClientDoesNotReadTheInitialState() throws Exception {
     watches.close();
-    watches = watches(committer, 2, Duration.ofMillis(2));
+    watches = watches(committer, raft, 2, Duration.ofMillis(2));
     FakeCall<WatchReply> call = new FakeCall<>();
     call.setReady(false);
     begin(range(), call);
@@ -614,7 +608,7 @@ class WatchTest {
   @Test
   void aRevokedClientGetsNoFurtherValueEvenWithoutThePeriodicCheck() throws Exception {
     watches.close();
-    watches = watches(committer, 2, Duration.ofDays(1));
+    watches = watches(committer, raft, 2, Duration.ofDays(1));
     FakeCall<WatchReply> call = begin(range().setAfterVersion(3));
     rules = AccessRules.parse(List.of("client/billing read b/1 open-ended"));
     write(put("b/2", "secret"));
@@ -672,7 +666,7 @@ class WatchTest {
   @Test
   void onlyAWatchThatAcceptsAppendsGetsTheAppendedBytesAndWhatTheyExtend() throws Exception {
     watches.close();
-    watches = watches(committer, 3);
+    watches = watches(committer, raft, 3);
     FakeCall<WatchReply> plain = begin(range().setAfterVersion(3));
     FakeCall<WatchReply> mirror = begin(range().setAfterVersion(3).setAcceptsAppends(true));
 

@@ -84,7 +84,8 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
   private volatile long term = 1;
   private volatile long appliedTerm;
   private volatile long appliedNanos;
-  private volatile LongSupplier clock = STOPPED;
+  private volatile LongSupplier nanoTime = STOPPED;
+  private final ClusterClock clock = new ClusterClock(this, () -> nanoTime.getAsLong());
   private volatile boolean leader = true;
   private volatile boolean steppingDown;
   private volatile @Nullable Error submitFailure;
@@ -99,9 +100,14 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
 
   /** Creates a committer with the given limits and clock, without starting it. */
   Committer committer(ServiceLimits limits, LongSupplier nanos) {
-    clock = nanos;
+    nanoTime = nanos;
     return new Committer(
-        limits, FleetLimits.of(ClientLimits.DEFAULT), this, this, new PrometheusRegistry(), nanos);
+        limits, FleetLimits.of(ClientLimits.DEFAULT), this, clock, this, new PrometheusRegistry(), nanos);
+  }
+
+  /** Returns the cluster's clock, which follows that of the last committer. */
+  public ClusterClock clock() {
+    return clock;
   }
 
   /** Replaces the state, as installing a snapshot does. */
@@ -297,7 +303,7 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
 
   /** Applies an entry without completing the future that {@link #submit} returned. */
   void applyAndForget(Submitted submission) {
-    appliedNanos = clock.getAsLong();
+    appliedNanos = nanoTime.getAsLong();
     state.apply(
         term,
         index.incrementAndGet(),
