@@ -66,7 +66,7 @@ class DataLimitTest {
     ServerConfig config =
         ServerConfig.builder("test", "n1", List.of(member), directory.resolve("n1"))
             .http(new Member.Endpoint("127.0.0.1", ports.get(2)))
-            .limits(ServiceLimits.DEFAULT.withDataBytes(LIMIT))
+            .limits(ServiceLimits.DEFAULT.toBuilder().dataBytes(LIMIT).build())
             .build();
     servers = LocalServers.start(shell, List.of(config));
     metrics = URI.create("http://" + config.http() + "/metrics");

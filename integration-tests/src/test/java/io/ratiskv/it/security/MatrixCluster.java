@@ -198,7 +198,7 @@ final class MatrixCluster extends JvmServers implements AutoCloseable {
     ServerConfig.Builder config =
         ServerConfig.builder(NAME, id, all, directory.resolve(id + "-" + generation))
             .security(files.server(id, rules))
-            .limits(ServiceLimits.DEFAULT.withDataBytes(fillerBytes + ROOM_BYTES));
+            .limits(ServiceLimits.DEFAULT.toBuilder().dataBytes(fillerBytes + ROOM_BYTES).build());
     return Engines.configure(config, engines.of(List.copyOf(addresses.keySet()).indexOf(id), 0));
   }
 

@@ -35,7 +35,7 @@ class DefaultDataLimitTest {
     long capacity;
     long setAside;
     Engine engine = Engine.ROCKSDB;
-    ServiceLimits limits = ServiceLimits.DEFAULT.withDefaultDataBytes(HEAP_DEFAULT);
+    ServiceLimits limits = ServiceLimits.DEFAULT.toBuilder().defaultDataBytes(HEAP_DEFAULT).build();
     boolean isOldRelease;
     boolean isRestored;
     DefaultDataLimit running;
@@ -173,7 +173,7 @@ class DefaultDataLimitTest {
   @Test
   void aConfiguredLimitIsNotReplacedAndBoundsTheDefaultOfTheOthers() {
     update(n1, n2, n3);
-    n3.limits = ServiceLimits.DEFAULT.withDataBytes(5 * GIB);
+    n3.limits = ServiceLimits.DEFAULT.toBuilder().dataBytes(5 * GIB).build();
     n3.start();
 
     assertThat(n3.derived).isEqualTo(5 * GIB);
@@ -182,7 +182,7 @@ class DefaultDataLimitTest {
 
   private static void startInMemory(Server server, long defaultBytes) {
     server.engine = Engine.MEMORY;
-    server.limits = ServiceLimits.DEFAULT.withDefaultDataBytes(defaultBytes);
+    server.limits = ServiceLimits.DEFAULT.toBuilder().defaultDataBytes(defaultBytes).build();
     server.start();
   }
 
@@ -212,7 +212,7 @@ class DefaultDataLimitTest {
 
   @Test
   void aSettingIsLoweredToWhatTheHeapsOfTheMemoryEngineHold() {
-    servers.forEach(server -> server.limits = ServiceLimits.DEFAULT.withDataBytes(1L << 50));
+    servers.forEach(server -> server.limits = ServiceLimits.DEFAULT.toBuilder().dataBytes(1L << 50).build());
     n3.engine = Engine.MEMORY;
     servers.forEach(Server::start);
     assertThat(n3.derived).isEqualTo(ServiceLimits.DEFAULT.dataBytes());

@@ -88,7 +88,7 @@ final class Damage implements AutoCloseable {
     ServerConfig config =
         ServerConfig.builder("test", "n1", List.of(member), directory.resolve("n1"))
             .security(security)
-            .limits(ServiceLimits.DEFAULT.withDataBytes(MAX_DATA_BYTES))
+            .limits(ServiceLimits.DEFAULT.toBuilder().dataBytes(MAX_DATA_BYTES).build())
             .build();
     server = LocalServers.start(Shell.ofProcess(), List.of(config));
     endpoint = member.client().toString();
