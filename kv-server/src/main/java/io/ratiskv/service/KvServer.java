@@ -317,7 +317,7 @@ public final class KvServer implements AutoCloseable {
       service.start();
       raft.serve(new RatisTools(raft.raft(), context.security().asking(), config.cluster()));
       if (context.http() != null) {
-        context.http().show(service.status());
+        context.http().show(service.status(), service.otherMembers());
       }
       return new KvServer(context, directory, gate, raft, service, membership);
     } catch (IOException | RuntimeException | Error e) {

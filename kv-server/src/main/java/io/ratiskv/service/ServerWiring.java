@@ -1,5 +1,6 @@
 package io.ratiskv.service;
 
+import io.ratiskv.service.monitor.OtherMembers;
 import io.ratiskv.service.commit.ClusterClock;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.protocol.ClusterIdentity;
@@ -89,6 +90,7 @@ public final class ServerWiring implements AutoCloseable {
   private final ReplyMemory replies;
   private final DefaultDataLimit defaultLimit;
   private final StatusReport status;
+  private final OtherMembers otherMembers;
   private final Server server;
   private final InetSocketAddress address;
   private final RatisRaft raft;
@@ -200,6 +202,7 @@ public final class ServerWiring implements AutoCloseable {
             committer.dataLimit()::setDerived);
     ServerReports reports = new ServerReports(() -> others.of(cluster.get()));
     raft.membership().checkNewServersWith(reports);
+    otherMembers = new OtherMembers(endpoint -> others.of(cluster.get()).status(endpoint));
     AdminHandler admin =
         new AdminHandler(
             status,
@@ -208,7 +211,7 @@ public final class ServerWiring implements AutoCloseable {
             new Membership(raft, parameters, reports, reports::featureLevel),
             leadershipTransfer,
             () -> memberDisks.addTo(defaultLimit.addTo(self)),
-            endpoint -> others.of(cluster.get()).status(endpoint));
+            otherMembers);
 
     checks =
         List.of(
@@ -309,6 +312,10 @@ public final class ServerWiring implements AutoCloseable {
   /** Returns the source of this server's status, readiness and metrics. */
   StatusReport status() {
     return status;
+  }
+
+  OtherMembers otherMembers() {
+    return otherMembers;
   }
 
   /**

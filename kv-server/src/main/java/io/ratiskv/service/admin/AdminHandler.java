@@ -1,5 +1,8 @@
 package io.ratiskv.service.admin;
 
+import io.ratiskv.ratis.Peer;
+import java.util.List;
+import io.ratiskv.service.monitor.OtherMembers;
 import io.ratiskv.protocol.v1.AddMemberRequest;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.BackupPart;
@@ -58,14 +61,14 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
       Membership membership,
       LeadershipTransfer leadershipTransfer,
       Supplier<BootstrapState> bootstrapState,
-      Function<String, ServerStatus> statusAt) {
+      OtherMembers others) {
     this.status = status;
     this.parameters = parameters;
     this.snapshots = snapshots;
     this.membership = membership;
     this.leadershipTransfer = leadershipTransfer;
     this.bootstrapState = bootstrapState;
-    this.others = new OtherMembers(status.raft(), statusAt);
+    this.others = others;
     this.logReads = new LogReads(status);
   }
 
@@ -78,7 +81,15 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
   @Override
   public void getMemberStatuses(
       GetMemberStatusesRequest request, StreamObserver<MemberStatuses> out) {
-    respond(out, () -> others.statuses(request.getExceptList()));
+    respond(out, () -> others.statuses(otherMembers(request.getExceptList())));
+  }
+
+  /** Returns the other members whose id and endpoint are not in {@code except}. */
+  private List<Peer> otherMembers(List<String> except) {
+    return status.raft().members().stream()
+        .filter(member -> !member.id().equals(status.raft().id()))
+        .filter(member -> !except.contains(member.id()) && !except.contains(member.client()))
+        .toList();
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.ratiskv.service.http;
 
+import io.ratiskv.service.monitor.OtherMembers;
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.service.monitor.Json;
@@ -24,8 +25,7 @@ final class ClusterStatus {
   /** A server that does not respond within this time is reported as unresponsive. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  private final Function<String, ServerStatus> others;
-  private final Executor threads;
+  private final OtherMembers others;
 
   /** Whether a caller is polling the members. Other callers do not wait for it. */
   private final AtomicBoolean polling = new AtomicBoolean();
@@ -35,16 +35,8 @@ final class ClusterStatus {
 
   private volatile long freshUntilNanos = System.nanoTime();
 
-  /**
-   * Creates an instance with an empty cache.
-   *
-   * @param others returns the status of the server at an endpoint, or throws an exception with the
-   *     reason for the failure
-   * @param threads runs a call of {@code others} for each server
-   */
-  ClusterStatus(Function<String, ServerStatus> others, Executor threads) {
+  ClusterStatus(OtherMembers others) {
     this.others = others;
-    this.threads = threads;
   }
 
   /**
@@ -65,13 +57,7 @@ final class ClusterStatus {
 
   private List<Json> pollAll(ServerStatus own, Map<String, String> members) {
     List<CompletableFuture<Json>> asked =
-        members.entrySet().stream()
-            .map(
-                member ->
-                    TaskMonitor.supplyAsync(() -> ask(own, member), threads)
-                        .completeOnTimeout(
-                            unresponsive(member, ""), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
-            .toList();
+        members.entrySet().stream().map(member -> poll(own, member)).toList();
     return asked.stream().map(CompletableFuture::join).toList();
   }
 
@@ -84,14 +70,22 @@ final class ClusterStatus {
         .toString();
   }
 
-  private Json ask(ServerStatus own, Map.Entry<String, String> member) {
-    try {
-      ServerStatus status =
-          member.getKey().equals(own.getServer()) ? own : others.apply(member.getValue());
-      return named(member).put("status", StatusJson.of(status));
-    } catch (RuntimeException e) {
-      return unresponsive(member, ": " + ConnectionFailures.reason(e));
+  private CompletableFuture<Json> poll(ServerStatus own, Map.Entry<String, String> member) {
+    if (member.getKey().equals(own.getServer())) {
+      return CompletableFuture.completedFuture(responsive(member, own));
     }
+    return others
+        .status(member.getKey(), member.getValue())
+        .thenApply(
+            reply ->
+                reply.hasStatus()
+                    ? responsive(member, reply.getStatus())
+                    : unresponsive(member, ": " + reply.getError()))
+        .completeOnTimeout(unresponsive(member, ""), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  private static Json responsive(Map.Entry<String, String> member, ServerStatus status) {
+    return named(member).put("status", StatusJson.of(status));
   }
 
   private static Json unresponsive(Map.Entry<String, String> member, String reason) {

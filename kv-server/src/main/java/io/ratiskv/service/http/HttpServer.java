@@ -1,5 +1,6 @@
 package io.ratiskv.service.http;
 
+import io.ratiskv.service.monitor.OtherMembers;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
@@ -85,8 +86,7 @@ public final class HttpServer implements AutoCloseable {
    */
   private static final int MAX_HEAD_BYTES = 64 << 10;
 
-  /** The maximum number of threads that poll members for their status. */
-  private static final int MAX_POLL_THREADS = 16;
+
 
   final PendingWriters writers = new PendingWriters();
   private final NioEventLoopGroup loop =
@@ -115,25 +115,17 @@ public final class HttpServer implements AutoCloseable {
           new ArrayBlockingQueue<>(MAX_CONNECTIONS),
           DaemonThreads.forRequests("kv-http"));
 
-  private final ThreadPoolExecutor asking =
-      new ThreadPoolExecutor(
-          0,
-          MAX_POLL_THREADS,
-          10,
-          TimeUnit.SECONDS,
-          new SynchronousQueue<>(),
-          DaemonThreads.named("kv-cluster-status"),
-          new ThreadPoolExecutor.CallerRunsPolicy());
-
   final Security security;
   private final HttpAccess access;
   private final long idleMillis;
-  private final ClusterStatus cluster;
   private final Channel port;
   private volatile String start = "reading data";
-  private volatile @Nullable StatusReport view;
+  private volatile @Nullable View view;
   private volatile @Nullable HttpData data;
   private volatile boolean awaitsData;
+
+  /** What the pages show once the service is running. */
+  private record View(StatusReport service, ClusterStatus cluster) {}
 
   /**
    * Creates a server and starts listening.
@@ -148,7 +140,6 @@ public final class HttpServer implements AutoCloseable {
         new HttpAccess(
             security, address.getAddress().isLoopbackAddress(), Set.of(ALIVE, READY), hosts);
     idleMillis = idleTimeout.toMillis();
-    cluster = new ClusterStatus(new PeerAdminClient(security.asking())::status, asking);
     threads.allowCoreThreadTimeOut(true);
     ChannelFuture bound =
         new ServerBootstrap()
@@ -212,8 +203,8 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /** Sets the source of status, readiness and metrics, which ends the startup phase. */
-  public void show(StatusReport service) {
-    view = service;
+  public void show(StatusReport service, OtherMembers others) {
+    view = new View(service, new ClusterStatus(others));
   }
 
   /**
@@ -277,27 +268,29 @@ public final class HttpServer implements AutoCloseable {
     if (!List.of("GET", "HEAD").contains(call.method())) {
       return Answer.text(405, "only GET and HEAD are supported").with("Allow", "GET, HEAD");
     }
-    StatusReport service = view;
+    View shown = view;
     return switch (call.path()) {
       case "/" -> HTML;
       // Liveness must not depend on other servers: without a quorum, restarting this server would
       // only make things worse.
       case ALIVE -> Answer.text(200, "alive");
       default ->
-          service == null
+          shown == null
               ? Answer.text(503, "starting: " + start)
-              : page(call.path(), service, service.now());
+              : page(call.path(), shown);
     };
   }
 
-  private Answer page(String path, StatusReport service, ServerStatus status) {
+  private Answer page(String path, View shown) {
+    StatusReport service = shown.service();
+    ServerStatus status = service.now();
     return switch (path) {
       case READY ->
           awaitsData && status.getReady()
               ? Answer.text(503, "starting: opening the ports for clients")
               : Answer.text(status.getReady() ? 200 : 503, status.getReadiness());
       case "/status" -> Answer.json(StatusJson.of(status).toString());
-      case "/cluster" -> Answer.json(cluster.ask(status, service.raft().endpoints()));
+      case "/cluster" -> Answer.json(shown.cluster().ask(status, service.raft().endpoints()));
       default ->
           new Answer(200, Metrics.TEXT_TYPE, Metrics.text(service.metrics()).getBytes(UTF_8));
     };
@@ -320,7 +313,6 @@ public final class HttpServer implements AutoCloseable {
     port.close().awaitUninterruptibly();
     connections.close();
     threads.shutdownNow();
-    asking.shutdownNow();
     loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
     writers.close();
   }

@@ -1,5 +1,6 @@
 package io.ratiskv.service.http;
 
+import io.ratiskv.service.monitor.OtherMembers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.ServerStatus;
@@ -22,12 +23,11 @@ class ClusterStatusTest {
     CountDownLatch answers = new CountDownLatch(1);
     ClusterStatus cluster =
         new ClusterStatus(
-            endpoint -> {
+            new OtherMembers(endpoint -> {
               asked.countDown();
               await(answers);
               throw new IllegalStateException("Connection refused");
-            },
-            ForkJoinPool.commonPool());
+            }));
     CompletableFuture<String> first =
         CompletableFuture.supplyAsync(
             () -> cluster.ask(OWN, MEMBERS), task -> new Thread(task).start());

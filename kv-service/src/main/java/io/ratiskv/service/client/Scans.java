@@ -48,6 +48,8 @@ public final class Scans extends RangeCalls<Scans.Scan> {
   /** Serves the requests that open or read a view. */
   final Views sharedViews;
 
+  private final ClusterClock clusterClock;
+
   public Scans(
       ServerIdentity identity,
       Committer committer, Raft raft, ClusterClock clock,

@@ -1,4 +1,4 @@
-package io.ratiskv.service.admin;
+package io.ratiskv.service.monitor;
 
 import io.ratiskv.protocol.v1.MemberStatuses;
 import io.ratiskv.protocol.v1.ServerStatus;
@@ -14,11 +14,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * Asks the other members for their status, for a client that may be unable to reach them. At most
+ * Asks the other members for their status, for a client or a browser that may be unable to reach them. At most
  * one request to each member is in flight; concurrent callers share it. Thread-safe.
  */
-final class OtherMembers {
-  private final RatisRaft raft;
+public final class OtherMembers {
   private final Function<String, ServerStatus> ask;
   private final Map<String, CompletableFuture<MemberStatuses.Member>> inFlight =
       new ConcurrentHashMap<>();
@@ -28,19 +27,14 @@ final class OtherMembers {
    *
    * @param ask returns the status of the server at an endpoint, or throws within a few seconds
    */
-  OtherMembers(RatisRaft raft, Function<String, ServerStatus> ask) {
-    this.raft = raft;
+  public OtherMembers(Function<String, ServerStatus> ask) {
     this.ask = ask;
   }
 
-  /** Returns the statuses of all other members whose id and endpoint are not in {@code except}. */
-  CompletableFuture<MemberStatuses> statuses(List<String> except) {
+  /** Asks the given members concurrently, and returns their statuses in the same order. */
+  public CompletableFuture<MemberStatuses> statuses(List<Peer> members) {
     List<CompletableFuture<MemberStatuses.Member>> replies =
-        raft.members().stream()
-            .filter(member -> !member.id().equals(raft.id()) && !except.contains(member.id()))
-            .filter(member -> !except.contains(member.client()))
-            .map(this::status)
-            .toList();
+        members.stream().map(member -> status(member.id(), member.client())).toList();
     return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
         .thenApply(
             all ->
@@ -49,25 +43,25 @@ final class OtherMembers {
                     .build());
   }
 
-  private CompletableFuture<MemberStatuses.Member> status(Peer member) {
+  /** Returns one member's status, or the reason why it has none. Callers may share the future. */
+  public CompletableFuture<MemberStatuses.Member> status(String id, String endpoint) {
     return inFlight.computeIfAbsent(
-        member.id(),
-        id ->
+        id,
+        absent ->
             TaskMonitor.supplyAsync(
-                () -> request(member),
+                () -> request(id, endpoint),
                 task -> DaemonThreads.named("kv-member-status").newThread(task).start()));
   }
 
-  private MemberStatuses.Member request(Peer member) {
-    String endpoint = member.client();
+  private MemberStatuses.Member request(String id, String endpoint) {
     MemberStatuses.Member.Builder reply =
-        MemberStatuses.Member.newBuilder().setServer(member.id()).setEndpoint(endpoint);
+        MemberStatuses.Member.newBuilder().setServer(id).setEndpoint(endpoint);
     try {
       return reply.setStatus(ask.apply(endpoint)).build();
     } catch (RuntimeException e) {
       return reply.setError(ConnectionFailures.reason(e)).build();
     } finally {
-      inFlight.remove(member.id());
+      inFlight.remove(id);
     }
   }
 }
