@@ -44,7 +44,7 @@ import io.ratiskv.cli.server.ServerCommand;
 import io.ratiskv.cli.server.StandardStreams;
 import io.ratiskv.cli.transfer.ExportCommand;
 import io.ratiskv.cli.transfer.ImportCommand;
-import io.ratiskv.cli.transfer.UndoCommand;
+import io.ratiskv.cli.undo.UndoCommand;
 import io.ratiskv.cli.x509.CertificateCommand;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;

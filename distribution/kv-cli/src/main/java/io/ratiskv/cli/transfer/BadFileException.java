@@ -4,17 +4,17 @@ package io.ratiskv.cli.transfer;
  * Thrown if a file cannot be imported. The message names the line and the cause, but never contains
  * a value.
  */
-final class BadFileException extends RuntimeException {
+public final class BadFileException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   private final boolean namesKey;
 
-  BadFileException(long line, String cause) {
+  public BadFileException(long line, String cause) {
     this(line, new byte[0], cause);
   }
 
   /** Creates an exception that also names the key, unless that is empty. */
-  BadFileException(long line, byte[] key, String cause) {
+  public BadFileException(long line, byte[] key, String cause) {
     this("line " + line + ": " + cause, key);
   }
 
@@ -24,7 +24,7 @@ final class BadFileException extends RuntimeException {
   }
 
   /** Returns this error with the key, because one line can hold a whole file. */
-  BadFileException withKey(byte[] key) {
+  public BadFileException withKey(byte[] key) {
     return namesKey ? this : new BadFileException(String.valueOf(getMessage()), key);
   }
 }

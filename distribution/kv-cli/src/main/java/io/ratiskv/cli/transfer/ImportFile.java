@@ -18,7 +18,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A text file that can be read several times. Malformed bytes are errors, never replaced. */
-record ImportFile(Path path, Charset charset) {
+public record ImportFile(Path path, Charset charset) {
   private static final Charset UTF_32LE = Charset.forName("UTF-32LE");
   private static final int BUFFER = 1 << 16;
 
@@ -43,7 +43,7 @@ record ImportFile(Path path, Charset charset) {
    *
    * @param rejection returns the exception that this method or a read throws for invalid text
    */
-  static Reader openOnce(InputStream in, Function<BadFileException, RuntimeException> rejection)
+  public static Reader openOnce(InputStream in, Function<BadFileException, RuntimeException> rejection)
       throws IOException {
     PushbackInputStream whole = new PushbackInputStream(in, BUFFER);
     try {

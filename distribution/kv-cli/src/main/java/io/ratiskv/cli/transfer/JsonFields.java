@@ -6,25 +6,25 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The fields of one JSON object. A field that is null counts as absent. */
-record JsonFields(long line, Map<String, JsonFields.Field> byName) {
-  record Field(JsonToken type, String text) {}
+public record JsonFields(long line, Map<String, JsonFields.Field> byName) {
+  public record Field(JsonToken type, String text) {}
 
-  @Nullable Field get(String name) {
+  public @Nullable Field get(String name) {
     Field field = byName.get(name);
     return field == null || field.type == JsonToken.VALUE_NULL ? null : field;
   }
 
-  boolean has(String name) {
+  public boolean has(String name) {
     return get(name) != null;
   }
 
-  boolean isSet(String name) {
+  public boolean isSet(String name) {
     Field field = get(name);
     return field != null && !field.text.equals("0");
   }
 
   /** Returns a string field, or an empty string if it is absent. */
-  String text(String name) {
+  public String text(String name) {
     Field field = get(name);
     if (field != null && field.type != JsonToken.VALUE_STRING) {
       throw bad("\"" + name + "\" must be a JSON string");
@@ -33,7 +33,7 @@ record JsonFields(long line, Map<String, JsonFields.Field> byName) {
   }
 
   /** Returns an integer field, or 0 if it is absent. */
-  long number(String name) {
+  public long number(String name) {
     Field field = get(name);
     try {
       return field == null ? 0 : Long.parseLong(field.text);
@@ -42,7 +42,7 @@ record JsonFields(long line, Map<String, JsonFields.Field> byName) {
     }
   }
 
-  byte[] base64(String name) {
+  public byte[] base64(String name) {
     try {
       return Base64.getDecoder().decode(text(name));
     } catch (IllegalArgumentException e) {
@@ -50,14 +50,14 @@ record JsonFields(long line, Map<String, JsonFields.Field> byName) {
     }
   }
 
-  byte[] textOrBase64(String name) {
+  public byte[] textOrBase64(String name) {
     if (has(name) == has(name + "Base64")) {
       throw bad("expected exactly one of \"%s\" and \"%sBase64\"".formatted(name, name));
     }
     return has(name) ? Row.utf8(line, text(name)) : base64(name + "Base64");
   }
 
-  BadFileException bad(String cause) {
+  public BadFileException bad(String cause) {
     return new BadFileException(line, cause);
   }
 }

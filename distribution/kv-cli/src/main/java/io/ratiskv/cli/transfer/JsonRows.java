@@ -27,7 +27,7 @@ import java.util.function.Consumer;
  *   <li>An array is the output of {@code consul kv export}.
  * </ul>
  */
-final class JsonRows {
+public final class JsonRows {
   private static final JsonFactory JSON =
       JsonFactory.builder()
           .streamReadConstraints(
@@ -69,7 +69,7 @@ final class JsonRows {
   }
 
   /** Passes each object of a file to the consumer. The objects may have only the known fields. */
-  static void readObjects(Reader text, Set<String> known, Consumer<JsonFields> objects)
+  public static void readObjects(Reader text, Set<String> known, Consumer<JsonFields> objects)
       throws IOException {
     read(
         text,

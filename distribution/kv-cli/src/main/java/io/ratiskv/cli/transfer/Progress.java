@@ -9,7 +9,7 @@ import java.util.function.LongFunction;
  * Counts keys, and reports the count on standard error every few seconds. Only one thread may add,
  * but any thread may read the count.
  */
-final class Progress {
+public final class Progress {
   private static final long PERIOD_NANOS = Duration.ofSeconds(2).toNanos();
 
   private final Shell shell;
@@ -17,12 +17,12 @@ final class Progress {
   private long reportedNanos = System.nanoTime();
   private final AtomicLong count = new AtomicLong();
 
-  Progress(Shell shell, LongFunction<String> message) {
+  public Progress(Shell shell, LongFunction<String> message) {
     this.shell = shell;
     this.message = message;
   }
 
-  void add(long keys) {
+  public void add(long keys) {
     long total = count.addAndGet(keys);
     long now = System.nanoTime();
     if (now - reportedNanos >= PERIOD_NANOS) {
@@ -31,7 +31,7 @@ final class Progress {
     }
   }
 
-  long count() {
+  public long count() {
     return count.get();
   }
 }

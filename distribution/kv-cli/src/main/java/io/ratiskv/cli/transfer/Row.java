@@ -13,10 +13,10 @@ import io.ratiskv.protocol.Limits;
  * @param ttlMillis 0 if the key never expires
  */
 @SuppressWarnings("ArrayRecordComponent") // Rows are never compared.
-record Row(long line, byte[] key, byte[] value, long ttlMillis) {
+public record Row(long line, byte[] key, byte[] value, long ttlMillis) {
   private static final int SHOWN_KEY_CHARS = 200;
 
-  Row {
+  public Row {
     if (key.length == 0) {
       throw new BadFileException(line, "the key is empty");
     }
@@ -32,7 +32,7 @@ record Row(long line, byte[] key, byte[] value, long ttlMillis) {
   }
 
   /** Names a key in a message, on one line and without control characters. */
-  static String describe(byte[] key) {
+  public static String describe(byte[] key) {
     byte[] shown = KeyText.head(key, SHOWN_KEY_CHARS);
     return "key " + KeyText.quote(shown) + (shown.length < key.length ? "..." : "");
   }

@@ -1,4 +1,4 @@
-/** The commands {@code export}, {@code import} and {@code undo}, and their file formats. */
+/** The commands {@code export} and {@code import}, and their file formats. */
 @NullMarked
 package io.ratiskv.cli.transfer;
 

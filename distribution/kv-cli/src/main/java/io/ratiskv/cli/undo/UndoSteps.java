@@ -1,4 +1,4 @@
-package io.ratiskv.cli.transfer;
+package io.ratiskv.cli.undo;
 
 import io.ratiskv.protocol.Limits;
 import java.util.Arrays;

@@ -1,4 +1,4 @@
-package io.ratiskv.cli.transfer;
+package io.ratiskv.cli.undo;
 
 /** Thrown if an undo cannot continue, although no call has failed. */
 final class UndoStoppedException extends RuntimeException {

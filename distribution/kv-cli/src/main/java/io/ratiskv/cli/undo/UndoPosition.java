@@ -1,4 +1,4 @@
-package io.ratiskv.cli.transfer;
+package io.ratiskv.cli.undo;
 
 import java.util.Locale;
 

@@ -1,6 +1,6 @@
-package io.ratiskv.cli.transfer;
+package io.ratiskv.cli.undo;
 
-import io.ratiskv.cli.transfer.KeyStates.State;
+import io.ratiskv.cli.undo.KeyStates.State;
 import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Outcome;
 import java.time.Duration;

@@ -1,12 +1,17 @@
-package io.ratiskv.cli.transfer;
+package io.ratiskv.cli.undo;
 
+import io.ratiskv.cli.transfer.TemporaryFileException;
+import io.ratiskv.cli.transfer.Row;
+import io.ratiskv.cli.transfer.Progress;
+import io.ratiskv.cli.transfer.ImportFile;
+import io.ratiskv.cli.transfer.BadFileException;
 import io.ratiskv.cli.connection.ClientOptions;
 import io.ratiskv.cli.connection.LeaderCalls;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.Count;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
-import io.ratiskv.cli.transfer.KeyStates.State;
+import io.ratiskv.cli.undo.KeyStates.State;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Outcome;

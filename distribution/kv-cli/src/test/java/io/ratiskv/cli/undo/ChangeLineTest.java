@@ -1,4 +1,4 @@
-package io.ratiskv.cli.transfer;
+package io.ratiskv.cli.undo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,5 +1,6 @@
-package io.ratiskv.cli.transfer;
+package io.ratiskv.cli.undo;
 
+import io.ratiskv.cli.transfer.Progress;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,5 +1,6 @@
-package io.ratiskv.cli.transfer;
+package io.ratiskv.cli.undo;
 
+import io.ratiskv.cli.transfer.TemporaryFileException;
 import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;

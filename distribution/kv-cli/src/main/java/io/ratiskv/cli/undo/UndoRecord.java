@@ -1,4 +1,4 @@
-package io.ratiskv.cli.transfer;
+package io.ratiskv.cli.undo;
 
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.client.AccessDeniedException;

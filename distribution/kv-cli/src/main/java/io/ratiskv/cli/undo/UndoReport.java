@@ -1,8 +1,8 @@
-package io.ratiskv.cli.transfer;
+package io.ratiskv.cli.undo;
 
 import io.ratiskv.cli.console.Count;
 import io.ratiskv.cli.console.Shell;
-import io.ratiskv.cli.transfer.KeyStates.State;
+import io.ratiskv.cli.undo.KeyStates.State;
 import io.ratiskv.internal.KeyText;
 import java.util.Arrays;
 import java.util.Set;

@@ -1,7 +1,7 @@
-package io.ratiskv.cli.transfer;
+package io.ratiskv.cli.undo;
 
-import static io.ratiskv.cli.transfer.Damage.NONE;
-import static io.ratiskv.cli.transfer.Damage.keys;
+import static io.ratiskv.cli.undo.Damage.NONE;
+import static io.ratiskv.cli.undo.Damage.keys;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.cli.Run;

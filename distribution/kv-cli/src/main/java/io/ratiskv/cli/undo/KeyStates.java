@@ -1,5 +1,6 @@
-package io.ratiskv.cli.transfer;
+package io.ratiskv.cli.undo;
 
+import io.ratiskv.cli.transfer.BadFileException;
 import io.ratiskv.client.GetResult;
 import io.ratiskv.client.KvClient;
 import java.util.ArrayList;

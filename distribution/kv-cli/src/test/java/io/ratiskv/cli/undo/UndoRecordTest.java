@@ -1,8 +1,8 @@
-package io.ratiskv.cli.transfer;
+package io.ratiskv.cli.undo;
 
-import static io.ratiskv.cli.transfer.Damage.JOBS;
-import static io.ratiskv.cli.transfer.Damage.NONE;
-import static io.ratiskv.cli.transfer.Damage.keys;
+import static io.ratiskv.cli.undo.Damage.JOBS;
+import static io.ratiskv.cli.undo.Damage.NONE;
+import static io.ratiskv.cli.undo.Damage.keys;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
