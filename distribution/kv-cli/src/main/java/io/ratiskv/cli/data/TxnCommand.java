@@ -43,7 +43,7 @@ import picocli.CommandLine.TypeConversionException;
       "Write -- before variables, which may start with a hyphen:",
       "  kv txn -- put \"$key\" \"$value\""
     })
-public final class TxnCommand extends ReadCommands.PrintingCommand {
+public final class TxnCommand extends PrintingCommand {
   private record Step(String operation, String key) {}
 
   private final Transaction transaction = new Transaction();

@@ -1,0 +1,119 @@
+package io.ratiskv.cli.data;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
+
+import io.ratiskv.cli.console.CommandException;
+import io.ratiskv.cli.console.Count;
+import io.ratiskv.cli.console.ExitCode;
+import io.ratiskv.cli.console.JsonLines;
+import io.ratiskv.client.Change;
+import io.ratiskv.client.Entry;
+import io.ratiskv.client.GetResult;
+import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvException;
+import io.ratiskv.client.Scan;
+import io.ratiskv.client.StaleReads;
+import io.ratiskv.client.Watch;
+import io.ratiskv.client.WatchListener;
+import io.ratiskv.internal.MustStartInTime;
+import io.ratiskv.service.monitor.Json;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** A command that prints keys and values. */
+abstract class PrintingCommand extends DataCommand {
+  /** Output is flushed periodically, because only a flush detects that the reader has exited. */
+  private static final int LINES_BETWEEN_FLUSHES = 1000;
+
+  static final String STALE =
+      "Read from the first endpoint that responds, without a quorum. The data may be out of date;"
+          + " that server's store version is printed on standard error.";
+
+  @Option(
+      names = "--json",
+      description =
+          "Print one JSON object per line, with key, version and value. A key or value that is not"
+              + " UTF-8 is in keyBase64 or valueBase64.")
+  boolean json;
+
+  private int printed;
+  private boolean hasEscaped;
+
+  /** Replaces these characters with {@code \xNN}, and says so the first time. */
+  byte[] escape(byte[] bytes, String separators) {
+    ByteArrayOutputStream escaped = new ByteArrayOutputStream(bytes.length);
+    for (byte each : bytes) {
+      if (separators.indexOf(each) < 0) {
+        escaped.write(each);
+      } else {
+        escaped.writeBytes("\\x%02x".formatted(each).getBytes(UTF_8));
+      }
+    }
+    if (escaped.size() > bytes.length && !hasEscaped) {
+      hasEscaped = true;
+      shell.note(
+          "characters that would split a line or a key are printed as \\xNN; --json keeps them");
+    }
+    return escaped.toByteArray();
+  }
+
+  void noteStale(long storeVersion) {
+    shell.flush();
+    shell.note("stale read at store version " + storeVersion);
+  }
+
+  void print(byte[] key, byte @Nullable [] value, long version) {
+    print(key, value, version, object -> {});
+  }
+
+  /**
+   * Prints one line: a JSON object, or the raw key and value separated by a tab. The caller must
+   * flush after the last line.
+   *
+   * @param value null to print only the key
+   * @param more adds further fields to the JSON object
+   */
+  void print(byte[] key, byte @Nullable [] value, long version, Consumer<Json> more) {
+    PrintStream out = shell.out();
+    if (json) {
+      Json object = object(key, value, version);
+      more.accept(object);
+      out.writeBytes(shell.json(object).getBytes(UTF_8));
+    } else {
+      out.writeBytes(key);
+      if (value != null) {
+        out.write('\t');
+        out.writeBytes(value);
+      }
+    }
+    out.write('\n');
+    if (++printed % LINES_BETWEEN_FLUSHES == 0) {
+      shell.flush();
+    }
+  }
+
+  static void putExpiry(Json object, Optional<Duration> ttl) {
+    ttl.ifPresent(left -> object.put("expiresAfterMillis", left.toMillis()));
+  }
+
+  static Json object(byte[] key, byte @Nullable [] value, long version) {
+    Json object = new Json().put("key", key).put("version", version);
+    return value == null ? object : object.put("value", value);
+  }
+
+}
