@@ -1,7 +1,5 @@
 package io.ratiskv.service;
 
-import io.ratiskv.service.monitor.OtherMembers;
-import io.ratiskv.service.commit.ClusterClock;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.protocol.ClusterIdentity;
 import io.ratiskv.protocol.FeatureLevel;
@@ -27,12 +25,12 @@ import io.ratiskv.service.client.OpenSessions;
 import io.ratiskv.service.client.RequestMetrics;
 import io.ratiskv.service.client.Scans;
 import io.ratiskv.service.client.Watches;
+import io.ratiskv.service.commit.ClusterClock;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.ExpiryTrigger;
 import io.ratiskv.service.commit.FleetLimits;
 import io.ratiskv.service.commit.ServiceLimits;
 import io.ratiskv.service.diagnostics.DiagnosticsHandler;
-import io.ratiskv.service.security.CallOrigin;
 import io.ratiskv.service.grpc.ClientPort;
 import io.ratiskv.service.grpc.ClusterCheck;
 import io.ratiskv.service.grpc.ReplyMemory;
@@ -40,6 +38,7 @@ import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.service.monitor.BackupProgress;
 import io.ratiskv.service.monitor.DiskUsage;
 import io.ratiskv.service.monitor.LastBackup;
+import io.ratiskv.service.monitor.OtherMembers;
 import io.ratiskv.service.monitor.RecentLoad;
 import io.ratiskv.service.monitor.ServerGauges;
 import io.ratiskv.service.monitor.SpaceWarnings;
@@ -47,6 +46,7 @@ import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.readindex.PeerHandler;
 import io.ratiskv.service.readindex.ReadIndex;
 import io.ratiskv.service.relay.Relay;
+import io.ratiskv.service.security.CallOrigin;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Security;
@@ -147,7 +147,8 @@ public final class ServerWiring implements AutoCloseable {
     // Clients
     RequestMetrics requests = new RequestMetrics(metrics);
     OpenSessions sessions =
-        new OpenSessions(committer, raft, fleet, requests, limits.streamRequests(), System::nanoTime);
+        new OpenSessions(
+            committer, raft, fleet, requests, limits.streamRequests(), System::nanoTime);
     scans = new Scans(identity, committer, raft, clock, requests, limits.scans(), Scans.TIMEOUT);
     int maxWatches = fleet.scale(limits.watches());
     watches =
@@ -155,7 +156,15 @@ public final class ServerWiring implements AutoCloseable {
             identity, committer, raft, requests, maxWatches, limits.watchBytes(), Watches.PROGRESS);
     KvGrpcService clients =
         new KvGrpcService(
-            identity, () -> cluster.get().epoch(), committer, raft, clock, sessions, scans, watches, security);
+            identity,
+            () -> cluster.get().epoch(),
+            committer,
+            raft,
+            clock,
+            sessions,
+            scans,
+            watches,
+            security);
 
     // Monitoring
     diagnostics = new DiagnosticsHandler(committer, raft, clock, clients.clients());
@@ -181,7 +190,7 @@ public final class ServerWiring implements AutoCloseable {
             checkExecutor::busyTime,
             security == null ? List::of : security::rulesDigests);
     SpaceWarnings spaceWarnings = new SpaceWarnings();
-    metrics.register(new ServerGauges(status, limits, sessions, scans, watches, security));
+    metrics.register(new ServerGauges(status, limits, fleet, sessions, scans, watches, security));
     metrics.register(RatisRegistries.of(raft.ratisMemberId()));
 
     // Administration

@@ -48,6 +48,7 @@ final class SameDataStarter implements Supervisor.Starter {
   }
 
   private boolean canRejoin() {
-    return config.autoRejoin() && membership.standingOf(config.id()) != MembershipCalls.Standing.UNKNOWN;
+    return config.autoRejoin()
+        && membership.standingOf(config.id()) != MembershipCalls.Standing.UNKNOWN;
   }
 }

@@ -31,7 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Slow
 class DiskLimitsIT {
   private static final int MIB = 1 << 20;
-  private static final ServiceLimits SMALL_HEAP = ServiceLimits.DEFAULT.toBuilder().defaultDataBytes(MIB).build();
+  private static final ServiceLimits SMALL_HEAP =
+      ServiceLimits.DEFAULT.toBuilder().defaultDataBytes(MIB).build();
 
   private static final String RECEIVED = "RaftServerImpl.appendEntries";
 

@@ -16,7 +16,8 @@ final class LifecycleTracker {
   LifecycleTracker(RatisRaft raft) {
     this.raft = raft;
     this.division = raft.division;
-    this.replay = new ReplayProgress(raft.lastIndex(), Timeouts.of(division).request(), System.nanoTime());
+    this.replay =
+        new ReplayProgress(raft.lastIndex(), Timeouts.of(division).request(), System.nanoTime());
   }
 
   Lifecycle now() {

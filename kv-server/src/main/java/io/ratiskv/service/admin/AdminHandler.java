@@ -1,8 +1,5 @@
 package io.ratiskv.service.admin;
 
-import io.ratiskv.ratis.Peer;
-import java.util.List;
-import io.ratiskv.service.monitor.OtherMembers;
 import io.ratiskv.protocol.v1.AddMemberRequest;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.BackupPart;
@@ -27,16 +24,18 @@ import io.ratiskv.protocol.v1.TakeSnapshotRequest;
 import io.ratiskv.protocol.v1.TransferLeadershipReply;
 import io.ratiskv.protocol.v1.TransferLeadershipRequest;
 import io.ratiskv.ratis.Lifecycle;
+import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.server.AdminFailures;
 import io.ratiskv.ratis.server.LeadershipTransfer;
 import io.ratiskv.ratis.server.Snapshots;
 import io.ratiskv.service.commit.Background;
+import io.ratiskv.service.monitor.OtherMembers;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.statemachine.core.decode.EntryDecoder;
 import io.ratiskv.statemachine.core.decode.MalformedException;
 import io.ratiskv.statemachine.snapshot.SnapshotContent;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.stub.ServerCallStreamObserver;

@@ -98,7 +98,7 @@ public record Membership(
     MemberList.Builder list =
         MemberList.newBuilder()
             .addAllRetired(configured.parameters().retiredServers())
-            .setEpoch(parameters.committer().raft().state().clusterEpoch());
+            .setEpoch(raft.state().clusterEpoch());
     for (Peer member : members.stream().sorted(Comparator.comparing(Peer::id)).toList()) {
       list.addMembers(
           ClusterMember.newBuilder()

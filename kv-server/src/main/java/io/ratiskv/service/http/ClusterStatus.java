@@ -1,18 +1,14 @@
 package io.ratiskv.service.http;
 
-import io.ratiskv.service.monitor.OtherMembers;
 import io.ratiskv.protocol.v1.ServerStatus;
-import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.service.monitor.Json;
-import io.ratiskv.statemachine.runtime.TaskMonitor;
+import io.ratiskv.service.monitor.OtherMembers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 
 /**
  * Collects the status of all members for the status page. The server polls the members because the

@@ -1,14 +1,13 @@
 package io.ratiskv.service.http;
 
-import io.ratiskv.service.monitor.OtherMembers;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.protocol.v1.ServerStatus;
-import io.ratiskv.service.bootstrap.PeerAdminClient;
 import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.service.monitor.Answer;
 import io.ratiskv.service.monitor.HttpData;
+import io.ratiskv.service.monitor.OtherMembers;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.statemachine.core.MemoryShare;
@@ -24,7 +23,6 @@ import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -85,8 +83,6 @@ public final class HttpServer implements AutoCloseable {
    * Large enough for a URL with two long keys, and for cookies that other applications have set.
    */
   private static final int MAX_HEAD_BYTES = 64 << 10;
-
-
 
   final PendingWriters writers = new PendingWriters();
   private final NioEventLoopGroup loop =
@@ -274,10 +270,7 @@ public final class HttpServer implements AutoCloseable {
       // Liveness must not depend on other servers: without a quorum, restarting this server would
       // only make things worse.
       case ALIVE -> Answer.text(200, "alive");
-      default ->
-          shown == null
-              ? Answer.text(503, "starting: " + start)
-              : page(call.path(), shown);
+      default -> shown == null ? Answer.text(503, "starting: " + start) : page(call.path(), shown);
     };
   }
 

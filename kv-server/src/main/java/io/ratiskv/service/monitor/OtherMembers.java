@@ -4,7 +4,6 @@ import io.ratiskv.protocol.v1.MemberStatuses;
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.ratis.Peer;
-import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.statemachine.runtime.DaemonThreads;
 import io.ratiskv.statemachine.runtime.TaskMonitor;
 import java.util.List;
@@ -14,8 +13,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * Asks the other members for their status, for a client or a browser that may be unable to reach them. At most
- * one request to each member is in flight; concurrent callers share it. Thread-safe.
+ * Asks the other members for their status, for a client or a browser that may be unable to reach
+ * them. At most one request to each member is in flight; concurrent callers share it. Thread-safe.
  */
 public final class OtherMembers {
   private final Function<String, ServerStatus> ask;

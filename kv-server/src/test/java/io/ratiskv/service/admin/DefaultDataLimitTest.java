@@ -212,7 +212,8 @@ class DefaultDataLimitTest {
 
   @Test
   void aSettingIsLoweredToWhatTheHeapsOfTheMemoryEngineHold() {
-    servers.forEach(server -> server.limits = ServiceLimits.DEFAULT.toBuilder().dataBytes(1L << 50).build());
+    servers.forEach(
+        server -> server.limits = ServiceLimits.DEFAULT.toBuilder().dataBytes(1L << 50).build());
     n3.engine = Engine.MEMORY;
     servers.forEach(Server::start);
     assertThat(n3.derived).isEqualTo(ServiceLimits.DEFAULT.dataBytes());

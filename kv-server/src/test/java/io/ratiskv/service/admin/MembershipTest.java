@@ -8,9 +8,9 @@ import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.ratis.server.RatisRaft;
-import io.ratiskv.service.commit.StubbedRaft;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
+import io.ratiskv.service.commit.StubbedRaft;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
@@ -363,6 +363,7 @@ class MembershipTest {
                 id -> members.stream().filter(m -> m.getId().equals(id)).findAny().orElse(null))
             .answer(
                 "getMemberId", RaftGroupMemberId.valueOf(peer(1).getId(), RaftGroupId.randomId()))
+            .answer("getStateMachine", raft.machine())
             .answer("getPreviousPeers", previous)
             .answer("getLogEntryIndex", 5L)
             .answer("getLastCommittedIndex", committed)

@@ -1,13 +1,12 @@
 package io.ratiskv.service.http;
 
-import io.ratiskv.service.monitor.OtherMembers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.ServerStatus;
+import io.ratiskv.service.monitor.OtherMembers;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -23,11 +22,12 @@ class ClusterStatusTest {
     CountDownLatch answers = new CountDownLatch(1);
     ClusterStatus cluster =
         new ClusterStatus(
-            new OtherMembers(endpoint -> {
-              asked.countDown();
-              await(answers);
-              throw new IllegalStateException("Connection refused");
-            }));
+            new OtherMembers(
+                endpoint -> {
+                  asked.countDown();
+                  await(answers);
+                  throw new IllegalStateException("Connection refused");
+                }));
     CompletableFuture<String> first =
         CompletableFuture.supplyAsync(
             () -> cluster.ask(OWN, MEMBERS), task -> new Thread(task).start());

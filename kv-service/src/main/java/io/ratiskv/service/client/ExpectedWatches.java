@@ -43,8 +43,7 @@ final class ExpectedWatches {
             .map(Range::of)
             .toList();
     if (!ranges.isEmpty() && pending.tryAcquire(ranges.size())) {
-      Announcement announcement =
-          new Announcement(ranges, watches.raft.state().version());
+      Announcement announcement = new Announcement(ranges, watches.raft.state().version());
       Refusal.Builder refusal = watches.committer.staleReads().offerAndServe(announcement);
       if (refusal != null) {
         announcement.refused(refusal);

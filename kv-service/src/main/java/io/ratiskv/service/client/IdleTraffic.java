@@ -1,11 +1,9 @@
 package io.ratiskv.service.client;
 
-import io.ratiskv.service.commit.FleetLimits;
-import io.ratiskv.service.commit.ClusterClock;
-import io.ratiskv.ratis.Raft;
 import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.Operation;
-import io.ratiskv.service.commit.Committer;
+import io.ratiskv.ratis.Raft;
+import io.ratiskv.service.commit.ClusterClock;
 import io.ratiskv.service.commit.Request;
 import io.ratiskv.statemachine.core.decode.MalformedException;
 import io.ratiskv.statemachine.core.decode.OperationDecoder;

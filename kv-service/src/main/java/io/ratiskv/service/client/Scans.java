@@ -1,15 +1,14 @@
 package io.ratiskv.service.client;
 
-import io.ratiskv.service.commit.FleetLimits;
-import io.ratiskv.service.commit.ClusterClock;
-import io.ratiskv.ratis.Raft;
 import com.sun.management.OperatingSystemMXBean;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.service.commit.ClusterClock;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.Refusals;
 import io.ratiskv.statemachine.core.KvState;
@@ -52,7 +51,9 @@ public final class Scans extends RangeCalls<Scans.Scan> {
 
   public Scans(
       ServerIdentity identity,
-      Committer committer, Raft raft, ClusterClock clock,
+      Committer committer,
+      Raft raft,
+      ClusterClock clock,
       RequestMetrics requests,
       int limit,
       Duration timeout) {

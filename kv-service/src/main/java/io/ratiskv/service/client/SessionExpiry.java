@@ -1,10 +1,9 @@
 package io.ratiskv.service.client;
 
-import io.ratiskv.service.commit.ClusterClock;
-import io.ratiskv.ratis.Raft;
 import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.protocol.v1.ExpireSession;
 import io.ratiskv.protocol.v1.Refusal;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FleetLimits;
 import io.ratiskv.service.commit.Request;
@@ -61,7 +60,12 @@ final class SessionExpiry {
   /** A session, the log index of its last command, and when it was first seen without a stream. */
   private record Abandoned(long id, String principal, long lastIndex, long sinceNanos) {}
 
-  SessionExpiry(Committer committer, Raft raft, FleetLimits fleet, Collection<ClientStream> streams, LongSupplier nanoTime) {
+  SessionExpiry(
+      Committer committer,
+      Raft raft,
+      FleetLimits fleet,
+      Collection<ClientStream> streams,
+      LongSupplier nanoTime) {
     this.committer = committer;
     this.raft = raft;
     this.fleet = fleet;

@@ -1,13 +1,11 @@
 package io.ratiskv.service.client;
 
-import io.ratiskv.service.commit.FleetLimits;
-import io.ratiskv.service.commit.ClusterClock;
-import io.ratiskv.ratis.Raft;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.protocol.v1.ScanRequest;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.Refusals;
@@ -67,7 +65,8 @@ final class Views extends RangeCalls<Views.View> {
 
   Views(
       ServerIdentity identity,
-      Committer committer, Raft raft,
+      Committer committer,
+      Raft raft,
       RequestMetrics requests,
       int limit,
       IntSupplier openScans) {

@@ -1,11 +1,9 @@
 package io.ratiskv.service.client;
 
-import io.ratiskv.service.commit.FleetLimits;
-import io.ratiskv.service.commit.ClusterClock;
-import io.ratiskv.ratis.Raft;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.statemachine.core.watch.ChangeHistory;
@@ -50,7 +48,8 @@ public final class Watches extends RangeCalls<Watch> {
 
   public Watches(
       ServerIdentity identity,
-      Committer committer, Raft raft,
+      Committer committer,
+      Raft raft,
       RequestMetrics requests,
       int limit,
       long maxBytes,

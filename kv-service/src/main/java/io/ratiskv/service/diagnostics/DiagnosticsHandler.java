@@ -1,8 +1,5 @@
 package io.ratiskv.service.diagnostics;
 
-import io.ratiskv.service.commit.FleetLimits;
-import io.ratiskv.service.commit.ClusterClock;
-import io.ratiskv.ratis.Raft;
 import io.ratiskv.protocol.v1.ClientList;
 import io.ratiskv.protocol.v1.DiagnosticsGrpc;
 import io.ratiskv.protocol.v1.LeasedKeyList;
@@ -11,7 +8,9 @@ import io.ratiskv.protocol.v1.ListLeasedKeysRequest;
 import io.ratiskv.protocol.v1.LoadReport;
 import io.ratiskv.protocol.v1.Refusal;
 import io.ratiskv.protocol.v1.SampleLoadRequest;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.ratis.server.AdminFailures;
+import io.ratiskv.service.commit.ClusterClock;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.statemachine.runtime.TaskThread;
 import java.util.concurrent.Semaphore;
@@ -69,7 +68,8 @@ public final class DiagnosticsHandler extends DiagnosticsGrpc.DiagnosticsImplBas
 
   @Override
   public void listLeasedKeys(ListLeasedKeysRequest request, StreamObserver<LeasedKeyList> out) {
-    start(out, LISTING_PAUSE_MILLIS, () -> new LeasedKeyListing(raft, clock, clients, request)::step);
+    start(
+        out, LISTING_PAUSE_MILLIS, () -> new LeasedKeyListing(raft, clock, clients, request)::step);
   }
 
   @Override

@@ -1,14 +1,12 @@
 package io.ratiskv.service.diagnostics;
 
-import io.ratiskv.service.commit.FleetLimits;
-import io.ratiskv.service.commit.ClusterClock;
-import io.ratiskv.ratis.Raft;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.ClientInfo;
 import io.ratiskv.protocol.v1.LeasedKeyList;
 import io.ratiskv.protocol.v1.ListLeasedKeysRequest;
+import io.ratiskv.ratis.Raft;
 import io.ratiskv.ratis.server.AdminFailures;
-import io.ratiskv.service.commit.Committer;
+import io.ratiskv.service.commit.ClusterClock;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.core.Lease;
 import io.ratiskv.statemachine.core.map.Bytes;

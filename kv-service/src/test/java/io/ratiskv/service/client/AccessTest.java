@@ -1,6 +1,5 @@
 package io.ratiskv.service.client;
 
-import io.ratiskv.service.commit.FleetLimits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -18,6 +17,7 @@ import io.ratiskv.protocol.v1.Transaction;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
+import io.ratiskv.service.commit.FleetLimits;
 import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.service.security.AccessRules;
@@ -64,7 +64,22 @@ class AccessTest {
     Quotas quotas = new Quotas(limits, () -> 0);
     RequestMetrics metrics = new RequestMetrics(registry);
     KvGrpcService service =
-        new KvGrpcService(new ServerIdentity("c", "n1"), () -> raft.state().clusterEpoch(), committer, raft, raft.clock(), new OpenSessions(committer, raft, FleetLimits.of(ClientLimits.DEFAULT), metrics, 100, System::nanoTime), ScanTest.scans(committer, raft, 1), WatchTest.watches(committer, raft, 1), null);
+        new KvGrpcService(
+            new ServerIdentity("c", "n1"),
+            () -> raft.state().clusterEpoch(),
+            committer,
+            raft,
+            raft.clock(),
+            new OpenSessions(
+                committer,
+                raft,
+                FleetLimits.of(ClientLimits.DEFAULT),
+                metrics,
+                100,
+                System::nanoTime),
+            ScanTest.scans(committer, raft, 1),
+            WatchTest.watches(committer, raft, 1),
+            null);
     StreamObserver<ClientMessage> handler =
         service.connect(
             new Authorizer(

@@ -1,6 +1,5 @@
 package io.ratiskv.service.client;
 
-import io.ratiskv.service.commit.FleetLimits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -11,6 +10,7 @@ import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
+import io.ratiskv.service.commit.FleetLimits;
 import io.ratiskv.service.diagnostics.Client;
 import io.ratiskv.service.security.AccessRules;
 import io.ratiskv.service.security.ClientLimits;
@@ -27,7 +27,22 @@ class AnnouncementsTest {
   private final Quotas oneStream = new Quotas(new ClientLimits(10, 1, 0), System::nanoTime);
   private final FakeCall<ServerMessage> subscriber = new FakeCall<>();
   private final KvGrpcService service =
-      new KvGrpcService(new ServerIdentity("c", "n1"), () -> raft.state().clusterEpoch(), committer, raft, raft.clock(), new OpenSessions(committer, raft, FleetLimits.of(ClientLimits.DEFAULT), new RequestMetrics(new PrometheusRegistry()), 1, System::nanoTime), ScanTest.scans(committer, raft, 1), WatchTest.watches(committer, raft, 1), null);
+      new KvGrpcService(
+          new ServerIdentity("c", "n1"),
+          () -> raft.state().clusterEpoch(),
+          committer,
+          raft,
+          raft.clock(),
+          new OpenSessions(
+              committer,
+              raft,
+              FleetLimits.of(ClientLimits.DEFAULT),
+              new RequestMetrics(new PrometheusRegistry()),
+              1,
+              System::nanoTime),
+          ScanTest.scans(committer, raft, 1),
+          WatchTest.watches(committer, raft, 1),
+          null);
 
   @Test
   void eachNewLeaderIsAnnouncedOnceAndOnlyToTheClientsThatAsked() {

@@ -33,8 +33,10 @@ class FleetSessionsTest {
   private void start(FleetLimits limits) {
     raft.install(KvState.empty(0, FeatureLevel.NEWEST));
     PrometheusRegistry metrics = new PrometheusRegistry();
-    committer = new Committer(ServiceLimits.DEFAULT, limits, raft, raft.clock(), raft, metrics, () -> 0);
-    sessions = new OpenSessions(committer, raft, limits, new RequestMetrics(metrics), 10, () -> now);
+    committer =
+        new Committer(ServiceLimits.DEFAULT, limits, raft, raft.clock(), raft, metrics, () -> 0);
+    sessions =
+        new OpenSessions(committer, raft, limits, new RequestMetrics(metrics), 10, () -> now);
     committer.start(raft);
   }
 

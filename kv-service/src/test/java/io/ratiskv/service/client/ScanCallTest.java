@@ -1,7 +1,5 @@
 package io.ratiskv.service.client;
 
-import io.ratiskv.service.security.ClientLimits;
-import io.ratiskv.service.commit.FleetLimits;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -13,7 +11,8 @@ import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
-import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
+import io.ratiskv.service.commit.FleetLimits;
+import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.testing.Slow;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -25,6 +24,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientCallStreamObserver;
 import org.apache.ratis.thirdparty.io.grpc.stub.ClientResponseObserver;
 import org.jspecify.annotations.Nullable;
@@ -71,9 +71,30 @@ class ScanCallTest {
   @BeforeEach
   void start() throws Exception {
     KvGrpcService service =
-        new KvGrpcService(new ServerIdentity("c", "n1"), () -> raft.state().clusterEpoch(), committer, raft, raft.clock(), new OpenSessions(committer, raft, FleetLimits.of(ClientLimits.DEFAULT), new RequestMetrics(new PrometheusRegistry()), 1, System::nanoTime), scans, WatchTest.watches(committer, raft, 1), null);
+        new KvGrpcService(
+            new ServerIdentity("c", "n1"),
+            () -> raft.state().clusterEpoch(),
+            committer,
+            raft,
+            raft.clock(),
+            new OpenSessions(
+                committer,
+                raft,
+                FleetLimits.of(ClientLimits.DEFAULT),
+                new RequestMetrics(new PrometheusRegistry()),
+                1,
+                System::nanoTime),
+            scans,
+            WatchTest.watches(committer, raft, 1),
+            null);
     InetSocketAddress any = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    server = NettyServerBuilder.forAddress(any).flowControlWindow(Limits.MAX_MESSAGE_BYTES).directExecutor().addService(service).build().start();
+    server =
+        NettyServerBuilder.forAddress(any)
+            .flowControlWindow(Limits.MAX_MESSAGE_BYTES)
+            .directExecutor()
+            .addService(service)
+            .build()
+            .start();
     channel =
         NettyChannelBuilder.forAddress("127.0.0.1", server.getPort())
             .maxInboundMessageSize(Limits.MAX_MESSAGE_BYTES)

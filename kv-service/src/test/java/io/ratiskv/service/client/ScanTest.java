@@ -50,7 +50,14 @@ class ScanTest {
 
   private static Scans scans(Committer committer, FakeRaft raft, int limit, Duration timeout) {
     ServerIdentity identity = new ServerIdentity("c", "n1");
-    return new Scans(identity, committer, raft, raft.clock(), new RequestMetrics(new PrometheusRegistry()), limit, timeout);
+    return new Scans(
+        identity,
+        committer,
+        raft,
+        raft.clock(),
+        new RequestMetrics(new PrometheusRegistry()),
+        limit,
+        timeout);
   }
 
   private static Authorizer authorizer(ClientLimits limits, String rule) {

@@ -1,7 +1,5 @@
 package io.ratiskv.service.client;
 
-import io.ratiskv.service.security.ClientLimits;
-import io.ratiskv.service.commit.FleetLimits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -13,6 +11,8 @@ import io.ratiskv.protocol.v1.Hello;
 import io.ratiskv.ratis.ServerIdentity;
 import io.ratiskv.service.commit.Committer;
 import io.ratiskv.service.commit.FakeRaft;
+import io.ratiskv.service.commit.FleetLimits;
+import io.ratiskv.service.security.ClientLimits;
 import java.time.Duration;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnknownFieldSet;
@@ -25,7 +25,22 @@ class UnknownFieldsTest {
   private final FakeRaft raft = new FakeRaft();
   private final Committer committer = raft.committer();
   private final KvGrpcService service =
-      new KvGrpcService(new ServerIdentity("c", "n1"), () -> raft.state().clusterEpoch(), committer, raft, raft.clock(), new OpenSessions(committer, raft, FleetLimits.of(ClientLimits.DEFAULT), new RequestMetrics(new PrometheusRegistry()), 100, System::nanoTime), ScanTest.scans(committer, raft, 1), WatchTest.watches(committer, raft, 1), null);
+      new KvGrpcService(
+          new ServerIdentity("c", "n1"),
+          () -> raft.state().clusterEpoch(),
+          committer,
+          raft,
+          raft.clock(),
+          new OpenSessions(
+              committer,
+              raft,
+              FleetLimits.of(ClientLimits.DEFAULT),
+              new RequestMetrics(new PrometheusRegistry()),
+              100,
+              System::nanoTime),
+          ScanTest.scans(committer, raft, 1),
+          WatchTest.watches(committer, raft, 1),
+          null);
 
   @BeforeEach
   void start() {

@@ -52,9 +52,17 @@ class WatchTest {
     return watches(committer, raft, limit, 1 << 30, progress);
   }
 
-  private static Watches watches(Committer committer, FakeRaft raft, int limit, long maxBytes, Duration progress) {
+  private static Watches watches(
+      Committer committer, FakeRaft raft, int limit, long maxBytes, Duration progress) {
     ServerIdentity identity = new ServerIdentity("c", "n1");
-    return new Watches(identity, committer, raft, new RequestMetrics(new PrometheusRegistry()), limit, maxBytes, progress);
+    return new Watches(
+        identity,
+        committer,
+        raft,
+        new RequestMetrics(new PrometheusRegistry()),
+        limit,
+        maxBytes,
+        progress);
   }
 
   @BeforeEach

@@ -270,9 +270,16 @@ class CommitterReadsTest {
   @Test
   void readsGoThroughTheLogIfTheLeadershipCheckCannotStart() throws Exception {
     Committer failing =
-        new Committer(ServiceLimits.DEFAULT, FleetLimits.of(ClientLimits.DEFAULT), raft, raft.clock(), done -> {
+        new Committer(
+            ServiceLimits.DEFAULT,
+            FleetLimits.of(ClientLimits.DEFAULT),
+            raft,
+            raft.clock(),
+            done -> {
               throw new IllegalStateException("no address");
-            }, new PrometheusRegistry(), System::nanoTime);
+            },
+            new PrometheusRegistry(),
+            System::nanoTime);
     failing.start(raft);
     try {
       for (long id = 1; id <= 2; id++) {

@@ -102,7 +102,18 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
   Committer committer(ServiceLimits limits, LongSupplier nanos) {
     nanoTime = nanos;
     return new Committer(
-        limits, FleetLimits.of(ClientLimits.DEFAULT), this, clock, this, new PrometheusRegistry(), nanos);
+        limits,
+        FleetLimits.of(ClientLimits.DEFAULT),
+        this,
+        clock,
+        this,
+        new PrometheusRegistry(),
+        nanos);
+  }
+
+  /** Returns a state machine that stays empty, for a {@link StubbedRaft}. */
+  public KvStateMachine machine() {
+    return machine;
   }
 
   /** Returns the cluster's clock, which follows that of the last committer. */

@@ -6,7 +6,6 @@ import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.DiagnosticsGrpc;
 import io.ratiskv.protocol.v1.KvGrpc;
 import io.ratiskv.protocol.v1.PeerGrpc;
-import io.ratiskv.service.security.Role;
 import java.util.List;
 import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;

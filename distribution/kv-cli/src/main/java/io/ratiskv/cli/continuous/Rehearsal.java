@@ -29,7 +29,8 @@ public final class Rehearsal {
             .filter(backup -> backup.index() >= range.first().index())
             .filter(backup -> backup.index() <= range.last().index())
             .toList();
-    try (BackupReplay replay = BackupReplay.from(directory, backups.get(0), Limit.END, storage, steps)) {
+    try (BackupReplay replay =
+        BackupReplay.from(directory, backups.get(0), Limit.END, storage, steps)) {
       for (FullBackup backup : backups.subList(1, backups.size())) {
         advance(replay, backup.index());
         if (!isEqual(replay.state().view(), backup, steps)) {

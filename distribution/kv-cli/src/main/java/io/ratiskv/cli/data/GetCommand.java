@@ -1,37 +1,15 @@
 package io.ratiskv.cli.data;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Objects.requireNonNull;
 
-import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.Count;
 import io.ratiskv.cli.console.ExitCode;
-import io.ratiskv.cli.console.JsonLines;
-import io.ratiskv.client.Change;
-import io.ratiskv.client.Entry;
 import io.ratiskv.client.GetResult;
-import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
-import io.ratiskv.client.KvException;
-import io.ratiskv.client.Scan;
 import io.ratiskv.client.StaleReads;
-import io.ratiskv.client.Watch;
-import io.ratiskv.client.WatchListener;
-import io.ratiskv.internal.MustStartInTime;
-import io.ratiskv.service.monitor.Json;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Consumer;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -84,8 +62,7 @@ public final class GetCommand extends PrintingCommand {
       return keys.size() == 1 ? List.of(kv.get(keys.get(0))) : kv.getAll(keys);
     }
     if (keys.size() > 1) {
-      throw usage(
-          "--stale reads one key, got " + keys.size() + "; use 'kv scan --stale' for more");
+      throw usage("--stale reads one key, got " + keys.size() + "; use 'kv scan --stale' for more");
     }
     StaleReads.Result result = kv.stale().get(keys.get(0));
     noteStale(result.storeVersion());

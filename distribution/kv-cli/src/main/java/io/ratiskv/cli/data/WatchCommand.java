@@ -1,34 +1,21 @@
 package io.ratiskv.cli.data;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.cli.console.CommandException;
-import io.ratiskv.cli.console.Count;
-import io.ratiskv.cli.console.ExitCode;
-import io.ratiskv.cli.console.JsonLines;
 import io.ratiskv.client.Change;
 import io.ratiskv.client.Entry;
-import io.ratiskv.client.GetResult;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
-import io.ratiskv.client.Scan;
-import io.ratiskv.client.StaleReads;
 import io.ratiskv.client.Watch;
 import io.ratiskv.client.WatchListener;
 import io.ratiskv.internal.MustStartInTime;
 import io.ratiskv.service.monitor.Json;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -44,8 +31,7 @@ import picocli.CommandLine.Parameters;
             + " object has \"expired\":true if the key's TTL or lease ran out. Runs until it is interrupted, even across failovers."
             + " Line breaks, and tabs in keys, are printed as \\xNN; --json keeps them.",
     footer = {"", "Examples:", "  kv watch config/", "  kv watch --json --from a --to b"})
-public final class WatchCommand extends PrintingCommand
-    implements WatchListener, MustStartInTime {
+public final class WatchCommand extends PrintingCommand implements WatchListener, MustStartInTime {
   /** Only ever completes exceptionally, because a watch runs until it fails. */
   private final CompletableFuture<Integer> end = new CompletableFuture<>();
 

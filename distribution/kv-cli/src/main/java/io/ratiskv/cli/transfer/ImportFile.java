@@ -43,8 +43,8 @@ public record ImportFile(Path path, Charset charset) {
    *
    * @param rejection returns the exception that this method or a read throws for invalid text
    */
-  public static Reader openOnce(InputStream in, Function<BadFileException, RuntimeException> rejection)
-      throws IOException {
+  public static Reader openOnce(
+      InputStream in, Function<BadFileException, RuntimeException> rejection) throws IOException {
     PushbackInputStream whole = new PushbackInputStream(in, BUFFER);
     try {
       return new JoinedText(new CheckedText(whole, detect(whole, null), false, rejection), null);

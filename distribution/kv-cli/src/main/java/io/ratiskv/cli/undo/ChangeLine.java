@@ -1,11 +1,11 @@
 package io.ratiskv.cli.undo;
 
-import io.ratiskv.cli.transfer.Row;
-import io.ratiskv.cli.transfer.JsonRows;
-import io.ratiskv.cli.transfer.JsonFields;
-import io.ratiskv.cli.transfer.BadFileException;
 import com.fasterxml.jackson.core.JsonToken;
+import io.ratiskv.cli.transfer.BadFileException;
+import io.ratiskv.cli.transfer.JsonFields;
 import io.ratiskv.cli.transfer.JsonFields.Field;
+import io.ratiskv.cli.transfer.JsonRows;
+import io.ratiskv.cli.transfer.Row;
 import io.ratiskv.protocol.Limits;
 import java.io.IOException;
 import java.io.Reader;

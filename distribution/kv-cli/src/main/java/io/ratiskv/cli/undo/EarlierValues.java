@@ -1,10 +1,10 @@
 package io.ratiskv.cli.undo;
 
-import io.ratiskv.cli.transfer.TemporaryFileException;
 import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import io.ratiskv.cli.transfer.TemporaryFileException;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
 import java.io.EOFException;

@@ -1,16 +1,16 @@
 package io.ratiskv.cli.undo;
 
-import io.ratiskv.cli.transfer.TemporaryFileException;
-import io.ratiskv.cli.transfer.Row;
-import io.ratiskv.cli.transfer.Progress;
-import io.ratiskv.cli.transfer.ImportFile;
-import io.ratiskv.cli.transfer.BadFileException;
 import io.ratiskv.cli.connection.ClientOptions;
 import io.ratiskv.cli.connection.LeaderCalls;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.Count;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
+import io.ratiskv.cli.transfer.BadFileException;
+import io.ratiskv.cli.transfer.ImportFile;
+import io.ratiskv.cli.transfer.Progress;
+import io.ratiskv.cli.transfer.Row;
+import io.ratiskv.cli.transfer.TemporaryFileException;
 import io.ratiskv.cli.undo.KeyStates.State;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
@@ -88,7 +88,8 @@ public final class UndoCommand implements Callable<Integer> {
     Progress progress = new Progress(shell, lines -> "validated " + lines + " lines so far");
     try (EarlierValues values = new EarlierValues();
         InputStream file = isInput ? null : Files.newInputStream(path);
-        Reader text = ImportFile.openOnce(file == null ? shell.in() : file, e -> notText(name, e))) {
+        Reader text =
+            ImportFile.openOnce(file == null ? shell.in() : file, e -> notText(name, e))) {
       return undo(new UndoPlan(text, values, progress), name).number();
     } catch (TemporaryFileException e) {
       throw rejected(String.valueOf(e.getMessage()), e);

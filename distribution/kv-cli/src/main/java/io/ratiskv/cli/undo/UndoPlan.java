@@ -1,7 +1,7 @@
 package io.ratiskv.cli.undo;
 
-import io.ratiskv.cli.transfer.Progress;
 import io.ratiskv.cli.transfer.BadFileException;
+import io.ratiskv.cli.transfer.Progress;
 import io.ratiskv.cli.undo.EarlierValues.Header;
 import io.ratiskv.protocol.Fingerprint;
 import io.ratiskv.statemachine.core.KvState;

@@ -1,6 +1,5 @@
 package io.ratiskv.cli.undo;
 
-import io.ratiskv.cli.transfer.Progress;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,6 +7,7 @@ import io.ratiskv.cli.Run;
 import io.ratiskv.cli.connection.LeaderCalls;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.server.LocalServers;
+import io.ratiskv.cli.transfer.Progress;
 import io.ratiskv.client.GetResult;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
@@ -15,9 +15,9 @@ import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.Tls;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.protocol.FreePorts;
+import io.ratiskv.service.commit.ServiceLimits;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.service.commit.ServiceLimits;
 import io.ratiskv.service.monitor.Json;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.service.security.TlsFiles;
