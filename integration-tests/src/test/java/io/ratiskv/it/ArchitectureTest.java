@@ -81,6 +81,7 @@ class ArchitectureTest {
           .add("internal", "protocol")
           .add("client", "protocol", "internal")
           .add("json", "client")
+          // kv-service, and kv-server above it.
           .add("service", "ratis", "client")
           .add("recipes", "client")
           .add("redis", "client")
@@ -93,20 +94,24 @@ class ArchitectureTest {
           .rule();
 
   @ArchTest
-  static final ArchRule theServicesPackagesDependOnlyOnLowerLayers =
+  static final ArchRule theServersAndTheServicesPackagesDependOnlyOnLowerLayers =
       PackageOrder.of("io.ratiskv.service")
+          // kv-service
           .layer("security")
-          .layer("config", "metrics")
-          .layer("commit", "grpc")
+          .layer("metrics")
+          .layer("commit")
           .layer("diagnostics")
-          .layer("client", "readindex", "relay")
+          .layer("client", "readindex")
+          // kv-server
+          .layer("config", "grpc")
+          .layer("relay")
           .layer("bootstrap", "monitor")
           .layer("admin", "http")
           .layer(PackageOrder.ROOT)
           .rule();
 
   @ArchTest
-  static final ArchRule onlyTheServicesHttpPackageUsesTheClient =
+  static final ArchRule onlyTheServersHttpPackageUsesTheClient =
       noClasses()
           .that()
           .resideInAPackage("io.ratiskv.service..")

@@ -66,9 +66,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The service in front of one Ratis server in this process: it batches client requests into Raft
- * log entries, and replies to them. This class only wires the components together and runs their
- * periodic checks. It neither starts nor stops the Ratis server.
+ * Connects the service, its client port, the administration and the monitoring to one Ratis server
+ * in this process, and runs their periodic checks. It neither starts nor stops the Ratis server.
  */
 public final class ServerWiring implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ServerWiring.class);

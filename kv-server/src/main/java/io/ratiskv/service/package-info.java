@@ -1,4 +1,4 @@
-/** The client-facing gRPC service around one Ratis server. */
+/** One server: it starts Ratis and the service, and connects their parts. */
 @NullMarked
 package io.ratiskv.service;
 
