@@ -2,7 +2,8 @@
 
     python3 copy_redis.py redis://127.0.0.1:6379 redis://127.0.0.1:7301
 
-It overwrites no key, and prints every key that it cannot copy. See docs/migration.md.
+It copies all databases, unless the first URL names one. It overwrites no key, and prints every key
+that it cannot copy. See docs/migration.md.
 """
 
 import sys
@@ -71,8 +72,14 @@ def copy(source: redis.Redis, target: redis.Redis, database: str, keys: list[byt
             report(database, key, "Ratis KV has this key with another value or expiry")
 
 
+if redis.connection.parse_url(target_url).get("db", 0) != 0:
+    sys.exit("Ratis KV has only database 0: remove the database from the second URL")
 target = connect(target_url)
+chosen = redis.connection.parse_url(source_url).get("db")
 for database in connect(source_url).info("keyspace"):
+    if chosen is not None and database != f"db{chosen}":
+        print(f"skipped: {database}, because the URL names database {chosen}")
+        continue
     source, cursor = connect(source_url, int(database[2:])), None
     while cursor != 0:
         cursor, keys = source.scan(cursor or 0, count=PAGE_KEYS)

@@ -171,16 +171,41 @@ class ManualMigrationIT {
     assertThat(run("old dbsize; new dbsize; new get 999")).isEqualTo("500\n500\n1000\n");
   }
 
-  /**
-   * Runs the page's first command with this test's servers, and returns its output. The source's
-   * URL names a database, as an application's URL may, which must not hide the other databases.
-   */
+  @Test
+  void aUrlThatNamesADatabaseCopiesOnlyThatDatabase() throws Exception {
+    run("old set a 0; old -n 1 set b 1; old -n 10 set c 10");
+
+    assertThat(copy("/1", "", 0).lines())
+        .containsExactly(
+            "skipped: db0, because the URL names database 1",
+            "skipped: db10, because the URL names database 1",
+            "1 copied, 0 already there, 0 not copied");
+    assertThat(run("new keys '*'")).isEqualTo("db1:b\n");
+
+    copy("/0", "/0", 0);
+    assertThat(run("new keys '*'").lines()).containsExactlyInAnyOrder("a", "db1:b");
+  }
+
+  @Test
+  void aTargetUrlThatNamesAnotherDatabaseIsRejected() throws Exception {
+    run("old set a 0");
+
+    assertThat(copy("", "/1", 1)).contains("Ratis KV has only database 0");
+
+    assertThat(run("new dbsize")).isEqualTo("0\n");
+  }
+
   private static String copy(int exitCode) throws Exception {
+    return copy("", "", exitCode);
+  }
+
+  /** Runs the page's first command with this test's servers, and returns its output. */
+  private static String copy(String sourcePath, String targetPath, int exitCode) throws Exception {
     String line = commands.get(0).line();
     assertThat(line).endsWith(SOURCE_URL + " " + TARGET_URL);
     String command =
-        line.replace(SOURCE_URL, "redis://:secret@127.0.0.1:" + sourcePort + "/1")
-            .replace(TARGET_URL, "redis://127.0.0.1:" + targetPort);
+        line.replace(SOURCE_URL, "redis://:secret@127.0.0.1:" + sourcePort + sourcePath)
+            .replace(TARGET_URL, "redis://127.0.0.1:" + targetPort + targetPath);
     return run("code=0; %s 2>&1 || code=$?; test $code = %d".formatted(command, exitCode));
   }
 
