@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands in the operations manual, which start over a hundred JVMs. */
+/**
+ * Runs the commands in the operations manual with the {@link Incidents} that they remedy. They
+ * start over a hundred JVMs.
+ */
 @BeforeRelease
 class ManualOperationsIT {
   @TempDir static Path folder;
@@ -26,7 +29,7 @@ class ManualOperationsIT {
   @Test
   @Timeout(value = ManualShell.MINUTES_PER_PAGE + 1, unit = TimeUnit.MINUTES)
   void everyCommandPrintsTheOutputShownInTheManual() throws Exception {
-    shell.runCommands("operations.md", "disaster-recovery.md");
+    shell.runCommands(Incidents.addTo(Incidents.pages()));
   }
 
   @Test

@@ -42,7 +42,11 @@ final class ManualShell {
       assumeThat(!page.equals("http.md") || Programs.isOnPath("curl")).as("curl").isTrue();
       text.append(Files.readString(Path.of("../../docs", page)));
     }
-    Manual manual = Manual.read(text.toString());
+    runCommands(Manual.read(text.toString()));
+  }
+
+  /** Runs all commands in one shell, and checks their output. */
+  void runCommands(Manual manual) throws Exception {
     assertThat(manual.commands()).hasSizeGreaterThan(3);
     for (Manual.Program program : manual.programs()) {
       Files.writeString(folder.resolve(program.name()), program.source());
