@@ -131,10 +131,10 @@ final class Session {
 
   CompletableFuture<Reply> watch(Connection connection, Call call) {
     CommandError.require(queue == null, "ERR WATCH inside MULTI is not allowed");
-    if (watched.size() + call.size() > MAX_PARTS) {
+    byte[][] keys = call.words().stream().skip(1).toArray(byte[][]::new);
+    if (watched.size() + keys.length > MAX_PARTS) {
       throw new CommandError("ERR at most " + MAX_PARTS + " keys can be watched");
     }
-    byte[][] keys = call.words().stream().skip(1).toArray(byte[][]::new);
     Map<ByteBuffer, Long> versions = watched;
     return connection
         .server()

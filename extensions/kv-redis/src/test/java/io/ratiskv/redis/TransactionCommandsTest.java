@@ -1,11 +1,26 @@
 package io.ratiskv.redis;
 
+import static java.util.stream.Collectors.joining;
+
 import io.ratiskv.testing.Slow;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests the replies of MULTI, EXEC and WATCH, in the format of redis-cli. */
 @Slow
 class TransactionCommandsTest extends RedisPort {
+  @Test
+  void aConnectionCanWatchAsManyKeysAsTheErrorNames() {
+    check(
+        """
+        > WATCH %s
+        "OK"
+        > WATCH another
+        (error) ERR at most 1024 keys can be watched
+        """
+            .formatted(IntStream.range(0, 1024).mapToObj(i -> "k" + i).collect(joining(" "))));
+  }
+
   @Test
   void aTransactionExecutesAllItsQueuedCommandsOrNone() {
     check(
