@@ -92,7 +92,16 @@ class DocumentationTest {
   static Stream<Path> pages() throws IOException {
     List<Path> pages = new ArrayList<>();
     for (String folder :
-        List.of("", "docs", "docs/internals", "docs/reference", "examples", "benchmarks")) {
+        List.of(
+            "",
+            "docs",
+            "docs/internals",
+            "docs/reference",
+            "examples",
+            "benchmarks",
+            "integration-tests",
+            "distribution/rehearsal",
+            "distribution/monitoring/tests")) {
       try (Stream<Path> files = Files.list(ROOT.resolve(folder))) {
         files.filter(file -> file.toString().endsWith(".md")).forEach(pages::add);
       }
@@ -176,12 +185,15 @@ class DocumentationTest {
   @Test
   void everyFailureOnThePageOfGuaranteesHasARowInTheTableOfTests() throws IOException {
     String page = Files.readString(ROOT.resolve("docs/guarantees.md"));
+    String tests = Files.readString(ROOT.resolve("integration-tests/README.md"));
     List<String> failures =
         found(ROW, 1, section(page, "What happens if something fails")).stream()
-            .map(failure -> "[" + failure + "](#what-happens-if-something-fails)")
+            .map(name -> "[" + name + "](../docs/guarantees.md#what-happens-if-something-fails)")
             .toList();
 
-    assertThat(failures).isNotEmpty().isSubsetOf(found(ROW, 1, section(page, "Tests")));
+    assertThat(failures)
+        .isNotEmpty()
+        .isSubsetOf(found(ROW, 1, section(tests, "Tests of the guarantees")));
   }
 
   /** Returns the text between a second-level heading and the next one. */
