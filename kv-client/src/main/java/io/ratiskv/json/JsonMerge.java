@@ -97,7 +97,7 @@ final class JsonMerge {
     } else if (stored instanceof List<?> all && known instanceof List<?> array) {
       if (isTypeWrapper(all) && isTypeWrapper(array)) {
         findCandidates(all.get(1), array.get(1));
-      } else {
+      } else if (!all.equals(array)) {
         JsonElements.matchDecoded(all, array, this::findCandidates);
       }
     }

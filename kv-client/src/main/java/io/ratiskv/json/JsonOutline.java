@@ -1,6 +1,7 @@
 package io.ratiskv.json;
 
 import java.util.Arrays;
+import java.util.function.BiConsumer;
 
 /** Steps through the brackets and property names of a JSON text, and skips its scalar values. */
 final class JsonOutline {
@@ -14,6 +15,9 @@ final class JsonOutline {
 
   private int stringEnd;
 
+  /** The position up to which {@link #skipCommonText} has nothing to skip. */
+  private int compared;
+
   private JsonOutline(byte[] json) {
     this.json = json;
   }
@@ -23,6 +27,16 @@ final class JsonOutline {
    * cheaper than decoding them, and does not fail on malformed input.
    */
   static boolean isSame(byte[] first, byte[] second) {
+    return matches(first, second, JsonOutline::skipCommonText);
+  }
+
+  /** Like {@link #isSame}, but the second text may have more elements after an unchanged array. */
+  static boolean isExtended(byte[] first, byte[] second) {
+    return matches(first, second, JsonOutline::skipExtendedArray);
+  }
+
+  private static boolean matches(
+      byte[] first, byte[] second, BiConsumer<JsonOutline, JsonOutline> skip) {
     JsonOutline one = new JsonOutline(first);
     JsonOutline other = new JsonOutline(second);
     while (true) {
@@ -33,7 +47,66 @@ final class JsonOutline {
       if (mark == END) {
         return true;
       }
+      skip.accept(one, other);
     }
+  }
+
+  /**
+   * Skips what follows in both texts alike, up to a place that is certainly outside a string. A
+   * quote after a letter is neither escaped nor the start of a string.
+   */
+  private void skipCommonText(JsonOutline other) {
+    if (position < compared) {
+      return;
+    }
+    int length = commonLength(other);
+    compared = position + length;
+    for (; length > 1; length--) {
+      if (json[position + length - 1] == '"' && Character.isLetter(json[position + length - 2])) {
+        skip(length);
+        other.skip(length);
+        return;
+      }
+    }
+  }
+
+  /** Skips an array that has just begun, if the other's array starts with the same bytes. */
+  private void skipExtendedArray(JsonOutline other) {
+    if (json[position - 1] != '[') {
+      return;
+    }
+    int start = position;
+    int common = commonLength(other);
+    if (leavesArray(start + common)) {
+      other.skip(position - 1 - start);
+      boolean unused = other.leavesArray(other.json.length);
+    } else {
+      skip(start - position);
+    }
+  }
+
+  /** Steps past the array's closing bracket; returns false unless its index is within the limit. */
+  private boolean leavesArray(int limit) {
+    for (int depth = 1; depth > 0; ) {
+      byte mark = nextMark();
+      if (mark == END || position - 1 > limit) {
+        return false;
+      }
+      depth += mark == '[' ? 1 : mark == ']' ? -1 : 0;
+    }
+    return true;
+  }
+
+  private int commonLength(JsonOutline other) {
+    int length =
+        Arrays.mismatch(json, position, json.length, other.json, other.position, other.json.length);
+    return length < 0 ? json.length - position : length;
+  }
+
+  private void skip(int length) {
+    position += length;
+    stringStart = 0;
+    stringEnd = 0;
   }
 
   private byte nextMark() {

@@ -22,7 +22,7 @@ final class JsonUpdates<T> {
 
   byte[] encode(T value, byte[] stored) {
     byte[] update = codec.encode(value);
-    if (JsonOutline.isSame(stored, update)) {
+    if (JsonOutline.isSame(stored, update) || JsonOutline.isExtended(stored, update)) {
       return update;
     }
     // A transaction may repair a value that it could not decode.

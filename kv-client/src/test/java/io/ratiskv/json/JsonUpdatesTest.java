@@ -342,7 +342,7 @@ class JsonUpdatesTest {
   }
 
   @Test
-  void anUpdateThatAddsAnElementDoesNotCopyTheMapper() {
+  void anUpdateThatRemovesAnElementDoesNotCopyTheMapper() {
     Codec<Order> codec = Jackson2Codec.of(JACKSON_2, Order.class);
     AtomicInteger copies = new AtomicInteger();
     JsonUpdates<Order> updates =
@@ -353,9 +353,24 @@ class JsonUpdatesTest {
               return new Jackson2Trees(JACKSON_2, JACKSON_2.constructType(Order.class));
             });
     Order order = new Order(false, List.of(new Line("tea")));
-    assertThat(updates.encode(order, json("{'paid':false,'lines':[]}")))
+    assertThat(updates.encode(order, json("{'paid':false,'lines':[{'item':'x'},{'item':'y'}]}")))
         .isEqualTo(codec.encode(order));
     assertThat(copies).hasValue(0);
+  }
+
+  @Test
+  void anUpdateThatAppendsAnElementKeepsUnknownPropertiesInAndAfterTheArray() {
+    Order order = new Order(true, List.of(new Line("a]"), new Line("b")));
+    assertUpdate(
+        Order.class,
+        "{'paid':false,'lines':[{'item':'a]','off':1}]}",
+        order,
+        "{'paid':true,'lines':[{'item':'a]','off':1},{'item':'b'}]}");
+    assertUpdate(
+        Order.class,
+        "{'paid':false,'lines':[{'item':'a]'}],'tip':1}",
+        order,
+        "{'paid':true,'lines':[{'item':'a]'},{'item':'b'}],'tip':1}");
   }
 
   @Test

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cache.support.NullValue;
 
@@ -80,8 +81,9 @@ record CacheEntries(KvClient kv, String prefix, Duration ttl, JavaObjects object
    *
    * @param parts adds the write's conditions and operations to a transaction
    * @param bytes an upper bound on what the write adds to the size of the store
+   * @param onStored receives the version of the write, if it is applied
    */
-  record Write(Consumer<Transaction> parts, long bytes) {}
+  record Write(Consumer<Transaction> parts, long bytes, LongConsumer onStored) {}
 
   Lookup find(Object key) {
     List<String> indexes = indexes(key);
@@ -177,10 +179,11 @@ record CacheEntries(KvClient kv, String prefix, Duration ttl, JavaObjects object
 
   /** Returns a write that applies only if the lookup is still current. */
   Write write(Object key, byte[] entry, Lookup before) {
-    return write(key, entry, before, Expiry.after(ttl));
+    return write(key, entry, before, Expiry.after(ttl), version -> {});
   }
 
-  private Write write(Object key, byte[] entry, Lookup before, Expiry expiry) {
+  private Write write(
+      Object key, byte[] entry, Lookup before, Expiry expiry, LongConsumer onStored) {
     Map<String, byte[]> values = new HashMap<>(Map.of(name(key), entry));
     before
         .others()
@@ -197,13 +200,24 @@ record CacheEntries(KvClient kv, String prefix, Duration ttl, JavaObjects object
         },
         values.entrySet().stream()
             .mapToLong(put -> CacheBudget.size(put.getKey().getBytes(UTF_8), put.getValue()))
-            .sum());
+            .sum(),
+        onStored);
   }
 
   /** Returns the write of a placeholder. Its indexes still outlive the other entries in them. */
-  Write writePlaceholder(Object key, byte[] placeholder, Lookup before) {
+  Write writePlaceholder(Object key, byte[] placeholder, Lookup before, LongConsumer onStored) {
     Duration longer = ttl.compareTo(LONGEST_LOAD) > 0 ? ttl : LONGEST_LOAD;
-    return write(key, placeholder, before, Expiry.after(longer));
+    return write(key, placeholder, before, Expiry.after(longer), onStored);
+  }
+
+  /** Like {@link #find}, after a placeholder was written. Only a key with indexes needs a read. */
+  Lookup findWithPlaceholder(Object key, Lookup before, long version) {
+    if (!before.others().isEmpty()) {
+      return find(key);
+    }
+    String name = name(key);
+    return new Lookup(
+        null, new Placeholder(name, version), Map.of(name, version), Set.of(), Map.of());
   }
 
   /** Deletes a placeholder in the background. If that fails, the next load reuses it. */

@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -94,8 +95,21 @@ final class JavaObjects {
 
   /** Serializes an object, and passes a deserialized copy to a check that may throw. */
   byte[] write(Object object, Consumer<Object> check) {
+    return write(object, UnaryOperator.identity(), check);
+  }
+
+  /** Like {@link #write(Object)}, but returns an amended form of the bytes if that can be read. */
+  byte[] writeAmended(Object object, UnaryOperator<byte[]> amend) {
+    return write(object, amend, copy -> {});
+  }
+
+  private byte[] write(Object object, UnaryOperator<byte[]> amend, Consumer<Object> check) {
     try {
       byte[] bytes = serialize(object);
+      byte[] amended = amend.apply(bytes);
+      if (!Arrays.equals(amended, bytes) && read(amended) != null) {
+        return amended;
+      }
       check.accept(deserialize(bytes));
       return bytes;
     } catch (Exception | StackOverflowError e) {

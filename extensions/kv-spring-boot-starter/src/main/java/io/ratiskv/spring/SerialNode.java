@@ -21,20 +21,15 @@ import static java.io.ObjectStreamConstants.TC_STRING;
 import static java.io.ObjectStreamConstants.baseWireHandle;
 
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.StreamCorruptedException;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Deque;
 import java.util.HashSet;
-import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -48,13 +43,24 @@ final class SerialNode {
   /** The nodes that this one refers to, in stream order. An object's descriptor comes first. */
   final List<SerialNode> children = new ArrayList<>();
 
-  /** The bytes before each child, and those after the last. */
-  private final List<byte[]> gaps = new ArrayList<>();
-
+  private final byte[] stream;
   private final int tag;
 
-  /** The content of a string of up to 64 KiB, or the class name of a descriptor. */
-  private String text = "";
+  /**
+   * The start and end in the stream of the bytes before each child, and of those after the last.
+   */
+  private int[] gaps = new int[2];
+
+  private int gapCount;
+
+  /** The class name of a descriptor. */
+  private String className = "";
+
+  /** The last traversal that has reached this node. A mark costs far less than a set of nodes. */
+  private @Nullable Object visitor;
+
+  /** What {@link #visitor} has noted about this node. */
+  private int note;
 
   // The layout that a descriptor defines for its class.
   private int flags;
@@ -62,7 +68,8 @@ final class SerialNode {
   private int objectFields;
   private @Nullable SerialNode superclass;
 
-  private SerialNode(int tag) {
+  private SerialNode(byte[] stream, int tag) {
+    this.stream = stream;
     this.tag = tag;
   }
 
@@ -94,29 +101,46 @@ final class SerialNode {
     }
   }
 
-  String text() {
-    return text;
+  /** Returns the content of a string of up to 64 KiB; an empty text for any other node. */
+  String text() throws IOException {
+    return tag == TC_STRING ? textAt(stream, gaps[0] + 1) : "";
+  }
+
+  private static String textAt(byte[] stream, int start) throws IOException {
+    return new DataInputStream(new ByteArrayInputStream(stream, start, stream.length)).readUTF();
   }
 
   boolean isInstanceOf(Class<?> type) {
-    return tag == TC_OBJECT && children.get(0).text.equals(type.getName());
+    return tag == TC_OBJECT && children.get(0).className.equals(type.getName());
   }
 
-  /** Returns the objects and arrays that this node is or refers to, directly or not. */
-  List<SerialNode> objects() {
-    return reachable().stream().filter(it -> it.tag == TC_OBJECT || it.tag == TC_ARRAY).toList();
+  /** Returns the positions of the nodes that have an object or array in common with another one. */
+  static Set<Integer> sharingObjects(List<SerialNode> nodes) {
+    List<List<SerialNode>> contents = nodes.stream().map(SerialNode::reachable).toList();
+    Set<Integer> sharing = new HashSet<>();
+    for (int i = 0; i < contents.size(); i++) {
+      for (SerialNode node : contents.get(i)) {
+        if (node.visit(sharing)) {
+          node.note = i;
+        } else if (node.tag == TC_OBJECT || node.tag == TC_ARRAY) {
+          sharing.add(node.note);
+          sharing.add(i);
+        }
+      }
+    }
+    return sharing;
   }
 
   /**
    * Returns whether both nodes have the same size, and the same classes with the same fields. Their
    * bytes can still differ: deserialization changes the capacity of a {@code HashSet}, for example.
    */
-  boolean hasSameLayout(SerialNode other) throws IOException {
+  boolean hasSameLayout(SerialNode other) {
     return toStream().length == other.toStream().length
         && descriptors().equals(other.descriptors());
   }
 
-  private Set<ByteBuffer> descriptors() throws IOException {
+  private Set<ByteBuffer> descriptors() {
     Set<ByteBuffer> descriptors = new HashSet<>();
     for (SerialNode node : reachable()) {
       if (node.tag == TC_CLASSDESC) {
@@ -126,44 +150,32 @@ final class SerialNode {
     return descriptors;
   }
 
-  private Set<SerialNode> reachable() {
-    Set<SerialNode> found = new HashSet<>();
-    Deque<SerialNode> pending = new ArrayDeque<>(List.of(this));
-    while (!pending.isEmpty()) {
-      SerialNode node = pending.pop();
-      if (found.add(node)) {
-        pending.addAll(node.children);
+  private List<SerialNode> reachable() {
+    List<SerialNode> found = new ArrayList<>(List.of(this));
+    visitor = found;
+    for (int i = 0; i < found.size(); i++) {
+      for (SerialNode child : found.get(i).children) {
+        if (child.visit(found)) {
+          found.add(child);
+        }
       }
     }
     return found;
   }
 
-  /** Returns a stream that contains this node and all that it refers to. */
-  byte[] toStream() throws IOException {
-    ByteArrayOutputStream stream = new ByteArrayOutputStream();
-    DataOutputStream out = new DataOutputStream(stream);
-    out.writeShort(STREAM_MAGIC);
-    out.writeShort(STREAM_VERSION);
-    write(out, new IdentityHashMap<>());
-    return stream.toByteArray();
+  /** Returns whether a traversal reaches this node for the first time. */
+  @SuppressWarnings("ReferenceEquality")
+  private boolean visit(Object traversal) {
+    boolean isFirst = visitor != traversal;
+    visitor = traversal;
+    return isFirst;
   }
 
-  private void write(DataOutputStream out, Map<SerialNode, Integer> handles) throws IOException {
-    Integer handle = handles.get(this);
-    if (handle != null) {
-      out.writeByte(TC_REFERENCE);
-      out.writeInt(handle);
-      return;
-    }
-    for (int i = 0; i < gaps.size(); i++) {
-      if (tag != TC_NULL && i == (hasDescriptor() ? 1 : 0)) {
-        handles.put(this, baseWireHandle + handles.size());
-      }
-      out.write(gaps.get(i));
-      if (i < children.size()) {
-        children.get(i).write(out, handles);
-      }
-    }
+  /** Returns a stream that contains this node and all that it refers to. */
+  byte[] toStream() {
+    Writer writer = new Writer();
+    writer.write(this);
+    return Arrays.copyOf(writer.out.array(), writer.out.position());
   }
 
   /** Returns whether the node starts with a descriptor, and so is numbered after it. */
@@ -171,9 +183,41 @@ final class SerialNode {
     return tag == TC_OBJECT || tag == TC_ARRAY || tag == TC_ENUM || tag == TC_CLASS;
   }
 
+  private static final class Writer {
+    private ByteBuffer out =
+        ByteBuffer.allocate(256).putShort(STREAM_MAGIC).putShort(STREAM_VERSION);
+    private int nextHandle = baseWireHandle;
+
+    @SuppressWarnings("ReferenceEquality")
+    void write(SerialNode node) {
+      if (node.visitor == this) {
+        room(1 + Integer.BYTES).put(TC_REFERENCE).putInt(node.note);
+        return;
+      }
+      for (int i = 0; i < node.gapCount; i++) {
+        if (node.tag != TC_NULL && i == (node.hasDescriptor() ? 1 : 0)) {
+          node.visitor = this;
+          node.note = nextHandle++;
+        }
+        int length = node.gaps[2 * i + 1] - node.gaps[2 * i];
+        room(length).put(node.stream, node.gaps[2 * i], length);
+        if (i < node.children.size()) {
+          write(node.children.get(i));
+        }
+      }
+    }
+
+    private ByteBuffer room(int bytes) {
+      if (out.remaining() < bytes) {
+        out = ByteBuffer.allocate(2 * out.capacity() + bytes).put(out.flip());
+      }
+      return out;
+    }
+  }
+
   private static final class Parser {
     private final byte[] stream;
-    private final DataInputStream in;
+    private final ByteBuffer in;
     private final List<SerialNode> handles = new ArrayList<>();
 
     /** The class whose primitive fields are assumed to be omitted; null if there is none. */
@@ -185,38 +229,40 @@ final class SerialNode {
     /** The position of the first byte that belongs to no node yet. */
     private int gapStart;
 
+    private int position;
+
     Parser(byte[] stream, @Nullable String withoutFields) {
       this.stream = stream;
       this.withoutFields = withoutFields;
-      this.in = new DataInputStream(new ByteArrayInputStream(stream));
+      this.in = ByteBuffer.wrap(stream);
     }
 
     SerialNode root() throws IOException {
-      in.skipNBytes(2 * Short.BYTES);
-      gapStart = position();
+      skip(2 * Short.BYTES);
+      gapStart = position;
       SerialNode root = node();
-      if (position() < stream.length) {
+      if (position < stream.length) {
         throw new StreamCorruptedException("the stream continues after its object");
       }
       return root;
     }
 
     private SerialNode node() throws IOException {
-      int tag = in.readByte();
+      int tag = in.get(skip(1));
       if (tag == TC_REFERENCE) {
-        SerialNode earlier = handles.get(in.readInt() - baseWireHandle);
-        gapStart = position();
+        SerialNode earlier = handles.get(in.getInt(skip(Integer.BYTES)) - baseWireHandle);
+        gapStart = position;
         return earlier;
       }
-      SerialNode node = new SerialNode(tag);
+      SerialNode node = new SerialNode(stream, tag);
       SerialNode type = node.hasDescriptor() ? child(node) : node;
       if (tag != TC_NULL) {
         handles.add(node);
       }
       switch (tag) {
         case TC_NULL, TC_CLASS -> {}
-        case TC_STRING -> node.text = in.readUTF();
-        case TC_LONGSTRING -> in.skipNBytes(in.readLong());
+        case TC_STRING -> string();
+        case TC_LONGSTRING -> skip(in.getLong(skip(Long.BYTES)));
         case TC_ENUM -> child(node);
         case TC_CLASSDESC -> descriptor(node);
         case TC_ARRAY -> array(node, type);
@@ -227,13 +273,21 @@ final class SerialNode {
       return node;
     }
 
+    private void string() throws IOException {
+      int start = skipText();
+      if (withoutFields != null) {
+        // Invalid text refutes the assumption.
+        String unused = textAt(stream, start);
+      }
+    }
+
     private void descriptor(SerialNode node) throws IOException {
-      node.text = in.readUTF();
-      in.skipNBytes(Long.BYTES); // serialVersionUID
-      node.flags = in.readByte();
-      for (int left = in.readShort(); left > 0; left--) {
-        int size = primitiveSize(in.readByte());
-        in.skipNBytes(in.readUnsignedShort()); // The field's name.
+      node.className = textAt(stream, skipText());
+      skip(Long.BYTES); // serialVersionUID
+      node.flags = in.get(skip(1));
+      for (int left = in.getShort(skip(Short.BYTES)); left > 0; left--) {
+        int size = primitiveSize(in.get(skip(1)));
+        skipText(); // The field's name.
         node.primitiveBytes += size;
         if (size == 0) {
           node.objectFields++;
@@ -245,9 +299,9 @@ final class SerialNode {
     }
 
     private void array(SerialNode node, SerialNode type) throws IOException {
-      int length = in.readInt();
-      int size = primitiveSize(type.text.charAt(1));
-      in.skipNBytes((long) length * size);
+      int length = in.getInt(skip(Integer.BYTES));
+      int size = primitiveSize(type.className.charAt(1));
+      skip((long) length * size);
       children(node, size == 0 ? length : 0);
     }
 
@@ -260,15 +314,15 @@ final class SerialNode {
         fields(node, type.superclass);
       }
       if ((type.flags & SC_WRITE_METHOD) == 0) {
-        in.skipNBytes(type.primitiveBytes);
+        skip(type.primitiveBytes);
         children(node, type.objectFields);
         return;
       }
-      if (type.primitiveBytes > 0 && !type.text.equals(withoutFields)) {
-        if (stream[position()] >= TC_BASE && stream[position()] <= TC_MAX) {
-          doubtful.add(type.text);
+      if (type.primitiveBytes > 0 && !type.className.equals(withoutFields)) {
+        if (stream[position] >= TC_BASE && stream[position] <= TC_MAX) {
+          doubtful.add(type.className);
         }
-        in.skipNBytes(type.primitiveBytes);
+        skip(type.primitiveBytes);
       }
       customData(node);
     }
@@ -276,16 +330,19 @@ final class SerialNode {
     /** Reads objects and blocks of bytes up to their end marker. */
     private void customData(SerialNode node) throws IOException {
       while (true) {
-        int tag = stream[position()];
+        int tag = stream[position];
         if (tag != TC_BLOCKDATA && tag != TC_BLOCKDATALONG && tag != TC_ENDBLOCKDATA) {
           child(node);
           continue;
         }
-        in.skipNBytes(1);
+        skip(1);
         if (tag == TC_ENDBLOCKDATA) {
           return;
         }
-        in.skipNBytes(tag == TC_BLOCKDATA ? in.readUnsignedByte() : in.readInt());
+        skip(
+            tag == TC_BLOCKDATA
+                ? Byte.toUnsignedInt(in.get(skip(1)))
+                : in.getInt(skip(Integer.BYTES)));
       }
     }
 
@@ -302,13 +359,30 @@ final class SerialNode {
       return child;
     }
 
-    private void endGap(SerialNode node) throws IOException {
-      node.gaps.add(Arrays.copyOfRange(stream, gapStart, position()));
-      gapStart = position();
+    private void endGap(SerialNode node) {
+      if (node.gaps.length == 2 * node.gapCount) {
+        node.gaps = Arrays.copyOf(node.gaps, 4 * node.gaps.length);
+      }
+      node.gaps[2 * node.gapCount] = gapStart;
+      node.gaps[2 * node.gapCount++ + 1] = position;
+      gapStart = position;
     }
 
-    private int position() throws IOException {
-      return stream.length - in.available();
+    /** Skips a text with its length, and returns where it starts. */
+    private int skipText() throws IOException {
+      int start = skip(Short.BYTES);
+      skip(in.getChar(start));
+      return start;
+    }
+
+    /** Skips bytes, and returns where they start. A negative count skips none. */
+    private int skip(long bytes) throws IOException {
+      if (bytes > stream.length - position) {
+        throw new EOFException();
+      }
+      int start = position;
+      position += (int) Math.max(0, bytes);
+      return start;
     }
 
     /** Returns the size in bytes of a field type; 0 for an object or an array. */

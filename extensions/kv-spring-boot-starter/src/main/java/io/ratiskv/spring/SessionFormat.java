@@ -12,7 +12,7 @@ import io.ratiskv.client.UnavailableException;
 import io.ratiskv.spring.KvSession.Stored;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.session.MapSession;
 import org.springframework.session.PrincipalNameIndexResolver;
@@ -148,11 +148,9 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
       for (String name : state.getAttributeNames()) {
         state.setAttribute(name, objects.wrap(state.getAttribute(name)));
       }
-      byte[] own = objects.write(state);
-      byte[] kept =
-          StoredAttributes.keep(session.unchangedAttributes(), session.stored().value(), own);
-      // As for any other write, never store what cannot be read back.
-      return Arrays.equals(kept, own) || objects.read(kept) == null ? own : kept;
+      Set<String> unchanged = session.unchangedAttributes();
+      byte[] stored = session.stored().value();
+      return objects.writeAmended(state, own -> StoredAttributes.keep(unchanged, stored, own));
     }
 
     /**

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.StreamCorruptedException;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -41,42 +40,36 @@ final class StoredAttributes {
 
       SerialNode session = SerialNode.parse(next);
       List<SerialNode> after = attributes(session);
-      Set<Integer> sharing = sharingObjects(after);
-      Map<Integer, SerialNode> together = new HashMap<>();
-      boolean isLossy = false;
+      Map<Integer, SerialNode> unchanged = new HashMap<>();
+      Map<Integer, SerialNode> differing = new HashMap<>();
       for (int i = 1; i < after.size(); i += 2) {
         SerialNode value = kept.get(after.get(i - 1).text());
-        if (value != null && sharing.contains(i)) {
-          together.put(i, value);
-          isLossy |= !value.hasSameLayout(after.get(i));
-        } else if (value != null && !Arrays.equals(value.toStream(), after.get(i).toStream())) {
-          after.set(i, value);
+        if (value != null) {
+          unchanged.put(i, value);
+          if (!Arrays.equals(value.toStream(), after.get(i).toStream())) {
+            differing.put(i, value);
+          }
         }
       }
-      if (isLossy) {
-        together.forEach(after::set);
+      if (differing.isEmpty()) {
+        return next;
       }
+      Set<Integer> sharing = SerialNode.sharingObjects(after);
+      boolean isLossy =
+          differing.entrySet().stream()
+              .filter(each -> sharing.contains(each.getKey()))
+              .anyMatch(each -> !each.getValue().hasSameLayout(after.get(each.getKey())));
+      unchanged.forEach(
+          (i, value) -> {
+            if (sharing.contains(i) ? isLossy : differing.containsKey(i)) {
+              after.set(i, value);
+            }
+          });
       return session.toStream();
     } catch (IOException | IndexOutOfBoundsException | StackOverflowError e) {
       LOG.debug("Cannot separate the attributes of a session, so all are serialized again", e);
       return next;
     }
-  }
-
-  /** Returns the positions of the nodes that have an object in common with another one. */
-  private static Set<Integer> sharingObjects(List<SerialNode> nodes) {
-    Map<SerialNode, Integer> owners = new HashMap<>();
-    Set<Integer> sharing = new HashSet<>();
-    for (int i = 0; i < nodes.size(); i++) {
-      for (SerialNode object : nodes.get(i).objects()) {
-        Integer owner = owners.putIfAbsent(object, i);
-        if (owner != null) {
-          sharing.add(owner);
-          sharing.add(i);
-        }
-      }
-    }
-    return sharing;
   }
 
   /** Returns a modifiable view of a session's attributes, with names and values alternating. */
