@@ -26,6 +26,7 @@ import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLException;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Slow
 class TenantsIT {
   private static final int RATE = 100;
+  private static final int CONNECTIONS = 16;
   private static final Duration TTL = Duration.ofSeconds(4);
 
   @TempDir static Path folder;
@@ -57,7 +59,7 @@ class TenantsIT {
     SecurityConfig tls = files.server("n1", rules);
     self = Member.of("n1", "127.0.0.1:" + FreePorts.next(), "127.0.0.1:" + FreePorts.next());
     http = FreePorts.next();
-    ClientLimits limits = new ClientLimits(100, 100, RATE);
+    ClientLimits limits = new ClientLimits(CONNECTIONS, 100, RATE);
     server =
         KvServer.start(
             ServerConfig.builder("kv", "n1", List.of(self), folder.resolve("n1"))
@@ -137,6 +139,56 @@ class TenantsIT {
 
       long seconds = Duration.ofNanos(System.nanoTime() - start).toSeconds();
       assertThat((long) applied.get()).isBetween((long) RATE, (seconds + 4) * RATE);
+    }
+  }
+
+  @Test
+  void aTenantThatLeaksConnectionsLocksOutNeitherAnotherTenantNorAnAdmin() throws IOException {
+    Tls tls = files.client(files.clients, "client", "leak");
+    List<KvClient> leaked = new ArrayList<>();
+    try {
+      for (int i = 0; i < CONNECTIONS; i++) {
+        leaked.add(client(tls));
+        leaked.get(i).get("t/leak/k");
+      }
+      try (KvClient excess = client(tls)) {
+        assertThatThrownBy(() -> excess.withTimeout(Duration.ofSeconds(1)).get("t/leak/k"))
+            .isInstanceOf(KvException.class);
+      }
+
+      try (KvClient other = client(files.client(files.clients, "client", "other"));
+          KvClient admin = client(files.client(files.clients, "admin", "alice"))) {
+        other.put("t/other/k", "v");
+        assertThat(admin.get("t/other/k").valueAsString()).isEqualTo("v");
+      }
+    } finally {
+      leaked.forEach(KvClient::close);
+    }
+  }
+
+  @Test
+  void aTenantsSlowUploadsLeaveAnotherTenantItsHttpRequests() throws IOException {
+    files.certify(files.clients, "client", "slow");
+    files.certify(files.clients, "client", "quick");
+    Wire slow = new Wire(files.path("slow.crt"), files.path("slow.key"), "TLSv1.3");
+    String head =
+        "PUT /kv/t/slow/k HTTP/1.1\r\nHost: here\r\nContent-Length: 9\r\nExpect: 100-continue\r\n\r\n";
+    List<SSLSocket> uploads = new ArrayList<>();
+    try {
+      for (int i = 0; i < 64; i++) {
+        SSLSocket upload = slow.connect(http);
+        uploads.add(upload);
+        upload.getOutputStream().write(head.getBytes(US_ASCII));
+        assertThat(upload.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 100");
+      }
+
+      assertThat(get("/kv/t/slow/k", "slow")).contains("too many requests are in progress");
+      // This server has no data API, which only a request that was admitted finds out.
+      assertThat(get("/kv/t/quick/k", "quick")).contains("does not serve the data API");
+    } finally {
+      for (SSLSocket upload : uploads) {
+        upload.close();
+      }
     }
   }
 

@@ -22,6 +22,7 @@ import io.ratiskv.service.monitor.HttpCall;
 import io.ratiskv.service.monitor.HttpData;
 import io.ratiskv.service.monitor.Json;
 import io.ratiskv.service.security.Action;
+import io.ratiskv.service.security.SharedLimit;
 import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.runtime.DaemonThreads;
 import java.time.Duration;
@@ -45,11 +46,16 @@ public final class DataApi implements HttpData, AutoCloseable {
   /** A page of a listing ends with the entry that exceeds this many characters of JSON. */
   private static final long LISTING_BYTES = 1 << 20;
 
+  /** The limit on open change streams. Each keeps one of the port's connections. */
+  private static final int MAX_STREAMS = 64;
+
+  private static final int RESERVED_STREAMS = 48;
+
   /** Runs the client's callbacks, which write to the event streams and may block. */
   private final ThreadPoolExecutor writers =
       new ThreadPoolExecutor(
-          StreamPlaces.MAX,
-          StreamPlaces.MAX,
+          MAX_STREAMS + RESERVED_STREAMS,
+          MAX_STREAMS + RESERVED_STREAMS,
           30,
           TimeUnit.SECONDS,
           new LinkedBlockingQueue<>(),
@@ -63,7 +69,7 @@ public final class DataApi implements HttpData, AutoCloseable {
   private final ReadMemory valueListings =
       new ReadMemory(MemoryShare.HTTP_LISTINGS.bytes(), 32 << 20, READ_WAIT);
 
-  private final StreamPlaces streams = new StreamPlaces();
+  private final SharedLimit streams = new SharedLimit(MAX_STREAMS, RESERVED_STREAMS);
   private final AtomicLong count = new AtomicLong();
   private final OperatorCalls<KvClient, ?> internals = OperatorCalls.get();
   private final KvClient kv;
@@ -85,7 +91,7 @@ public final class DataApi implements HttpData, AutoCloseable {
 
   /** Returns the number of open change streams. */
   public int streams() {
-    return streams.size();
+    return (int) streams.used();
   }
 
   @Override
@@ -229,7 +235,9 @@ public final class DataApi implements HttpData, AutoCloseable {
     String last = request.call.header("Last-Event-ID");
     KeyRange range = range(prefix);
     ChangeStream stream = new ChangeStream(request.call, prefix);
-    streams.acquire(request.call.caller());
+    if (!streams.tryAcquire(request.call.caller(), 1)) {
+      throw new HttpError(503, "too many open streams: the limit is " + MAX_STREAMS);
+    }
     try {
       stream.watch.complete(kv.watchChanges(range, last == null ? "" : last, stream));
     } catch (IllegalArgumentException e) {
@@ -237,7 +245,7 @@ public final class DataApi implements HttpData, AutoCloseable {
     } finally {
       // A watch that has started returns the permit when it ends.
       if (!stream.watch.isDone()) {
-        streams.release(request.call.caller());
+        streams.release(request.call.caller(), 1);
       }
     }
   }
@@ -309,7 +317,7 @@ public final class DataApi implements HttpData, AutoCloseable {
 
     @Override
     public void ended(KvException why) {
-      streams.release(call.caller());
+      streams.release(call.caller(), 1);
       if (isOpen) {
         call.end();
       } else if (why instanceof RefusedException) {

@@ -5,6 +5,7 @@ import static org.apache.ratis.thirdparty.io.netty.handler.timeout.IdleState.ALL
 
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.service.monitor.Answer;
+import io.ratiskv.service.security.Principal;
 import java.io.ByteArrayOutputStream;
 import java.util.Date;
 import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
@@ -26,6 +27,7 @@ import org.apache.ratis.thirdparty.io.netty.handler.codec.http.HttpVersion;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.http.LastHttpContent;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.http.TooLongHttpHeaderException;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.http.TooLongHttpLineException;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslHandler;
 import org.apache.ratis.thirdparty.io.netty.handler.timeout.IdleStateEvent;
 import org.apache.ratis.thirdparty.io.netty.handler.timeout.IdleStateHandler;
 import org.apache.ratis.thirdparty.io.netty.util.concurrent.Future;
@@ -60,6 +62,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
 
   /** The current request; null until its headers are read. */
   private @Nullable HttpRequest request;
+
+  /** The principal that makes the current request, and holds its permit and memory. */
+  private Principal caller = Principal.NOBODY;
 
   private @Nullable Future<?> deadline;
   private boolean hasPermit;
@@ -102,7 +107,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
       refuse(refusal);
     } else if (part instanceof LastHttpContent && request != null) {
       // Do this before the state changes: if it throws, closing the connection releases the permit.
-      NettyCall call = new NettyCall(this, request, body.toByteArray());
+      NettyCall call = new NettyCall(this, request, body.toByteArray(), caller);
       body = new ByteArrayOutputStream(0);
       state = State.RESPONDING;
       cancelDeadline();
@@ -129,6 +134,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
     if (part instanceof HttpRequest head) {
       request = head;
+      SslHandler tls = channel.pipeline().get(SslHandler.class);
+      caller =
+          Principal.ofSession(tls == null ? null : tls.engine().getSession())
+              .orElse(Principal.NOBODY);
       server.connections.used(channel);
       return begin(head);
     }
@@ -148,7 +157,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
       return tooLarge(Long.toString(length));
     }
     if (NettyCall.isForData(head)) {
-      hasPermit = server.permits.tryAcquire();
+      hasPermit = server.permits.tryAcquire(caller, 1);
       if (!hasPermit) {
         return tooManyRequests();
       }
@@ -184,13 +193,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
     if (body.size() > server.uploads.unreservedBytes && upload == null && request != null) {
       long length = HttpUtil.getContentLength(request, (long) Limits.MAX_VALUE_BYTES);
-      upload = server.uploads.reserve(length, this::resume);
+      upload = server.uploads.reserve(caller, length, this::resume);
       if (!upload.isGranted() && !(content instanceof LastHttpContent)) {
         if (server.uploads.isOverfull()) {
           return Answer.text(503, "not applied: too many uploads wait for memory; retry later");
         }
         hasLentPermit = true;
-        server.permits.release();
+        server.permits.release(caller, 1);
         // The timeout of the request limits the wait.
         channel.config().setAutoRead(false);
       }
@@ -204,7 +213,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (idle != null) {
       idle.resetReadTimeout();
     }
-    hasLentPermit = hasLentPermit && !server.permits.tryAcquire();
+    hasLentPermit = hasLentPermit && !server.permits.tryAcquire(caller, 1);
     // Later, because another connection is releasing its memory.
     channel
         .eventLoop()
@@ -276,7 +285,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     if (hasPermit) {
       hasPermit = false;
       if (!hasLentPermit) {
-        server.permits.release();
+        server.permits.release(caller, 1);
       }
       hasLentPermit = false;
       if (upload != null) {

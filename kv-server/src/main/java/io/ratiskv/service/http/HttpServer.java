@@ -10,6 +10,7 @@ import io.ratiskv.service.monitor.HttpData;
 import io.ratiskv.service.monitor.OtherMembers;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.security.Security;
+import io.ratiskv.service.security.SharedLimit;
 import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.runtime.DaemonThreads;
 import io.ratiskv.statemachine.runtime.FileDescriptors;
@@ -22,7 +23,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -68,16 +68,18 @@ public final class HttpServer implements AutoCloseable {
       List.of("/", "/cluster", ALIVE, "/metrics", READY, "/status");
 
   /**
-   * Exceeds the limits for data requests, waiting uploads and streams together, so a probe can
-   * always connect.
+   * Exceeds the limits for data requests, waiting uploads and streams together, with their
+   * reserves, so a probe can always connect.
    */
   private static final int MAX_CONNECTIONS = 256;
 
   /** The maximum number of data requests in progress, from their headers to their response. */
   private static final int MAX_CALLS = 64;
 
+  private static final int RESERVED_CALLS = 12;
+
   /** Includes spare threads, so that probes are served even when data requests are at the limit. */
-  private static final int THREADS = MAX_CALLS + 8;
+  private static final int THREADS = MAX_CALLS + RESERVED_CALLS + 8;
 
   /**
    * Large enough for a URL with two long keys, and for cookies that other applications have set.
@@ -90,7 +92,7 @@ public final class HttpServer implements AutoCloseable {
   final HttpConnections connections =
       new HttpConnections(
           loop.next(), MAX_CONNECTIONS, FileDescriptors.PROCESS.quota("the HTTP port"));
-  final Semaphore permits = new Semaphore(MAX_CALLS);
+  final SharedLimit permits = new SharedLimit(MAX_CALLS, RESERVED_CALLS);
 
   /** Limits the large request bodies in progress. A write copies its value several times. */
   final UploadMemory uploads = new UploadMemory(MemoryShare.HTTP_UPLOADS.bytes(), MAX_CALLS);

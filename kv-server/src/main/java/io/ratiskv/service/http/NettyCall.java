@@ -11,7 +11,6 @@ import org.apache.ratis.thirdparty.io.netty.channel.ChannelFutureListener;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.http.DefaultHttpContent;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.http.HttpRequest;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.http.LastHttpContent;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslHandler;
 import org.jspecify.annotations.Nullable;
 
 /** A request on an {@link HttpConnection}. Thread-safe. */
@@ -27,15 +26,12 @@ final class NettyCall extends HttpCall {
   private final boolean followsPendingWrites;
 
   /** Creates a call. Must run on the connection's event loop. */
-  NettyCall(HttpConnection connection, HttpRequest request, byte[] body) {
+  NettyCall(HttpConnection connection, HttpRequest request, byte[] body, Principal caller) {
     this.connection = connection;
     this.request = request;
     this.target = target(request);
     this.body = body;
-    SslHandler tls = connection.channel.pipeline().get(SslHandler.class);
-    this.caller =
-        Principal.ofSession(tls == null ? null : tls.engine().getSession())
-            .orElse(Principal.NOBODY);
+    this.caller = caller;
     this.followsPendingWrites = connection.server.writers.hasAnyContinued();
   }
 

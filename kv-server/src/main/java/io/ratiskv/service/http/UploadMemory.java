@@ -1,16 +1,19 @@
 package io.ratiskv.service.http;
 
+import io.ratiskv.protocol.Limits;
+import io.ratiskv.service.security.Principal;
+import io.ratiskv.service.security.SharedLimit;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Iterator;
 
 /**
- * Bounds the heap that large request bodies use. An upload starts while any memory is free, and
- * otherwise waits for those before it. Confined to the port's event loop.
+ * Bounds the heap that large request bodies use. An upload starts while any memory is left for its
+ * principal, and otherwise waits for those before it. Confined to the port's event loop.
  */
 final class UploadMemory {
-  /** The bytes that are not reserved; negative once the last upload has exceeded the limit. */
-  final AtomicLong free;
+  /** The bytes of the granted reservations. */
+  final SharedLimit granted;
 
   /**
    * How much of a body is read without a reservation. A chunked body must reserve the largest
@@ -28,7 +31,8 @@ final class UploadMemory {
   UploadMemory(long maxBytes, int maxUploads) {
     unreservedBytes = Math.max(64 << 10, maxBytes / maxUploads);
     this.maxUploads = maxUploads;
-    free = new AtomicLong(maxBytes);
+    // The upload that reaches the limit can exceed it by a whole value.
+    granted = new SharedLimit(maxBytes, maxBytes / 8 + Limits.MAX_VALUE_BYTES);
   }
 
   /** Returns whether too many uploads wait, so that the last one must be rejected. */
@@ -39,13 +43,12 @@ final class UploadMemory {
   /**
    * Reserves memory for a body.
    *
-   * @param resume runs when the memory is granted, if that does not happen immediately
+   * @param resume runs when the memory is granted, if that does not happen immediately. It must not
+   *     reserve or release memory
    */
-  Reservation reserve(long bytes, Runnable resume) {
-    Reservation reservation = new Reservation(bytes, resume);
-    if (waiting.isEmpty() && free.get() > 0) {
-      reservation.grant();
-    } else {
+  Reservation reserve(Principal caller, long bytes, Runnable resume) {
+    Reservation reservation = new Reservation(caller, bytes, resume);
+    if (!reservation.tryGrant()) {
       waiting.add(reservation);
     }
     return reservation;
@@ -53,11 +56,13 @@ final class UploadMemory {
 
   /** The memory of one upload. */
   final class Reservation {
+    private final Principal caller;
     private final long bytes;
     private final Runnable resume;
     private boolean isGranted;
 
-    private Reservation(long bytes, Runnable resume) {
+    private Reservation(Principal caller, long bytes, Runnable resume) {
+      this.caller = caller;
       this.bytes = bytes;
       this.resume = resume;
     }
@@ -66,22 +71,24 @@ final class UploadMemory {
       return isGranted;
     }
 
-    private void grant() {
-      isGranted = true;
-      free.addAndGet(-bytes);
+    private boolean tryGrant() {
+      isGranted = granted.tryAcquire(caller, bytes);
+      return isGranted;
     }
 
     /** Returns the memory, or stops waiting for it. Must be called exactly once. */
     void release() {
       if (isGranted) {
-        free.addAndGet(bytes);
+        granted.release(caller, bytes);
       } else {
         waiting.remove(this);
       }
-      while (!waiting.isEmpty() && free.get() > 0) {
-        Reservation next = waiting.remove();
-        next.grant();
-        next.resume.run();
+      for (Iterator<Reservation> each = waiting.iterator(); each.hasNext(); ) {
+        Reservation next = each.next();
+        if (next.tryGrant()) {
+          each.remove();
+          next.resume.run();
+        }
       }
     }
   }

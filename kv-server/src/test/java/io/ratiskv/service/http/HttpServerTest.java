@@ -6,8 +6,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.service.monitor.Answer;
 import io.ratiskv.service.monitor.HttpCall;
+import io.ratiskv.service.security.Principal;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.service.security.SecurityConfig;
+import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -92,6 +94,15 @@ class HttpServerTest {
     }
   }
 
+  private long freeUploadBytes() {
+    return MemoryShare.HTTP_UPLOADS.bytes() - server.uploads.granted.used();
+  }
+
+  private void leaveUploadBytes(long bytes) {
+    assertThat(server.uploads.granted.tryAcquire(Principal.NOBODY, freeUploadBytes() - bytes))
+        .isTrue();
+  }
+
   @AfterEach
   void close() {
     held.countDown();
@@ -114,12 +125,12 @@ class HttpServerTest {
 
   @Test
   void aLargeUploadWaitsWhileOtherUploadsTakeAllTheirMemory() throws IOException {
-    server.uploads.free.set(1);
+    leaveUploadBytes(1);
     server.uploads.unreservedBytes = 64 << 10;
     try (Socket other = connect()) {
       try (Socket slow = connect()) {
         write(slow, "PUT /kv/a" + LARGE_UPLOAD + "x".repeat(70_000));
-        await().until(() -> server.uploads.free.get() < 0);
+        await().until(() -> freeUploadBytes() < 0);
         write(other, "PUT /kv/a" + LARGE_UPLOAD + "x".repeat(100_000));
 
         await().during(Duration.ofMillis(200)).until(() -> other.getInputStream().available() == 0);
@@ -127,19 +138,19 @@ class HttpServerTest {
       }
       assertThat(read(other)).startsWith("HTTP/1.1 200 ").contains("100000 bytes");
     }
-    await().until(() -> server.uploads.free.get() == 1);
+    await().until(() -> freeUploadBytes() == 1);
   }
 
   @Slow
   @Test
   void anUploadThatWaitsForMemoryIsNotIdle() throws IOException {
     shortenIdleTimeout();
-    server.uploads.free.set(1);
+    leaveUploadBytes(1);
     server.uploads.unreservedBytes = 64 << 10;
     try (Socket first = connect()) {
       // Its memory stays reserved until its handler responds.
       write(first, "PUT /kv/slow" + LARGE_UPLOAD + "x".repeat(100_000));
-      await().until(() -> server.uploads.free.get() < 0);
+      await().until(() -> freeUploadBytes() < 0);
       try (Socket waiting = connect()) {
         write(waiting, "PUT /kv/a" + LARGE_UPLOAD + "x".repeat(100_000));
         await()
@@ -155,14 +166,13 @@ class HttpServerTest {
 
   @Test
   void abandonedUploadsThatWaitForMemoryBlockNoOtherRequest() throws IOException {
-    int permits = server.permits.availablePermits();
-    server.uploads.free.set(1);
+    leaveUploadBytes(1);
     server.uploads.unreservedBytes = 10;
     String start = "PUT /kv/a" + LARGE_UPLOAD + "x".repeat(100);
     try (Socket slow = connect()) {
       write(slow, start);
-      await().until(() -> server.uploads.free.get() < 0);
-      for (int i = 0; i < permits; i++) {
+      await().until(() -> freeUploadBytes() < 0);
+      for (int i = 0; i < 64; i++) {
         try (Socket abandoned = connect()) {
           write(abandoned, start);
           assertThat(ask("GET /kv/small HTTP/1.1")).startsWith("HTTP/1.1 200 ");
@@ -173,14 +183,12 @@ class HttpServerTest {
         assertThat(excess.getInputStream().readNBytes(12)).asString().isEqualTo("HTTP/1.1 503");
       }
     }
-    await()
-        .until(
-            () -> server.uploads.free.get() == 1 && server.permits.availablePermits() == permits);
+    await().until(() -> freeUploadBytes() == 1 && server.permits.used() == 0);
   }
 
   @Test
   void aShortChunkedUploadDoesNotWaitForTheMemoryOfTheLargestValue() throws IOException {
-    server.uploads.free.set(0);
+    leaveUploadBytes(0);
     server.uploads.unreservedBytes = new UploadMemory((256 << 20) / 16, 64).unreservedBytes;
     try (Socket socket = connect()) {
       write(socket, "PUT /kv/a HTTP/1.1\r\nHost: here\r\nConnection: close\r\n");
@@ -193,11 +201,10 @@ class HttpServerTest {
   @ParameterizedTest
   @ValueSource(strings = {"PUT", "POST", "DELETE", "GET"})
   void requestsFollowAWriteFromTheEndOfItsInputUntilItsResponse(String method) throws IOException {
-    int permits = server.permits.availablePermits();
     String probe = "GET /kv/follows HTTP/1.1";
     try (Socket caller = connect()) {
       write(caller, (method + " /kv/slow HTTP/1.1\r\nHost: here\r\n\r\n").repeat(2));
-      await().until(() -> server.permits.availablePermits() < permits);
+      await().until(() -> server.permits.used() > 0);
       assertThat(ask(probe)).contains("follows: false");
 
       caller.shutdownOutput();
@@ -362,7 +369,7 @@ class HttpServerTest {
         sockets.add(connect());
         write(sockets.get(i), "GET /kv/slow HTTP/1.1\r\nHost: here\r\nConnection: close\r\n\r\n");
       }
-      await().until(() -> server.permits.availablePermits() == 0);
+      await().until(() -> server.permits.used() == 64);
       assertThat(ask("GET /kv/1 HTTP/1.1")).startsWith("HTTP/1.1 503 ").contains("Retry-after: 1");
       assertThat(ask("GET /livez HTTP/1.1")).endsWith("alive\n");
       held.countDown();
@@ -379,11 +386,10 @@ class HttpServerTest {
 
   @Test
   void aRequestWhoseHandlerFailsReleasesItsPermit() throws IOException {
-    int permits = server.permits.availablePermits();
     assertThat(ask("GET /kv/bad HTTP/1.1")).startsWith("HTTP/1.1 500 ");
     assertThat(ask("GET /kv/broken HTTP/1.1")).startsWith("HTTP/1.1 500 ");
     // The handler's thread ends with the error, which may be after the response has arrived.
-    await().dontCatchUncaughtExceptions().until(() -> server.permits.availablePermits() == permits);
+    await().dontCatchUncaughtExceptions().until(() -> server.permits.used() == 0);
   }
 
   @ParameterizedTest
@@ -395,11 +401,10 @@ class HttpServerTest {
         "POST /status HTTP/1.1\r\nHost: here\r\nContent-Length: 9\r\n\r\nstall"
       })
   void probesEvictIdleAndStalledConnectionsButNotADataRequest(String sent) throws IOException {
-    int permits = server.permits.availablePermits();
     List<Socket> sockets = new ArrayList<>();
     try (Socket busy = connect()) {
       write(busy, "GET /kv/slow HTTP/1.1\r\nHost: here\r\nConnection: close\r\n\r\n");
-      await().until(() -> server.permits.availablePermits() < permits);
+      await().until(() -> server.permits.used() > 0);
       for (int i = 0; i < 300; i++) {
         sockets.add(connect());
         write(sockets.get(i), sent);
