@@ -1,5 +1,6 @@
 package io.ratiskv.ratis.storage;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.protocol.v1.Batch;
@@ -19,6 +20,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -34,32 +37,37 @@ class SmallHeapTest {
   private RaftDirectory raft;
 
   @BeforeEach
-  void write() throws IOException {
+  void createDirectory() throws IOException {
     try (DataDirectory directory =
         DataDirectory.open(temp.resolve("data"), new ServerIdentity("c", "n1"))) {
       raft = directory.raftDirectory();
     }
-    KvState state = KvState.empty();
-    state.apply(1, 1, entry(), EntryListener.NONE);
     Files.createDirectories(raft.snapshots());
-    Path file = raft.snapshots().resolve(SnapshotFile.name(1, 1));
+  }
+
+  private void writeSnapshot(int keys, int valueBytes) throws IOException {
+    KvState state = KvState.empty();
+    for (int i = 1; i <= keys; i++) {
+      state.apply(1, i, entry(i, valueBytes), EntryListener.NONE);
+    }
+    Path file = raft.snapshots().resolve(SnapshotFile.name(1, keys));
     try (OutputStream out = Files.newOutputStream(file)) {
-      SnapshotWriter.write(state.view(1, 1), out);
+      SnapshotWriter.write(state.view(1, keys), out);
     }
   }
 
-  private static byte[] entry() {
+  private static byte[] entry(int sequence, int valueBytes) {
     Operation put =
         Operation.newBuilder()
             .setKind(Operation.Kind.PUT)
-            .setKey(ByteString.copyFromUtf8("k"))
-            .setValue(ByteString.copyFrom(new byte[1_000]))
+            .setKey(ByteString.copyFrom(new byte[] {(byte) sequence}))
+            .setValue(ByteString.copyFrom(new byte[valueBytes]))
             .build();
     Batch batch =
         Batch.newBuilder()
             .setSession(1)
-            .setSequence(1)
-            .setFirstUnanswered(1)
+            .setSequence(sequence)
+            .setFirstUnanswered(sequence)
             .setOperations(Operations.newBuilder().addOperation(put).build().toByteString())
             .build();
     OpenSession open = OpenSession.newBuilder().setNonce(ByteString.copyFrom(new byte[16])).build();
@@ -73,11 +81,37 @@ class SmallHeapTest {
 
   @Test
   void aServerDoesNotStartWithAHeapThatIsSmallerThanItsSnapshot() throws IOException {
+    writeSnapshot(1, 1_000);
     raft.checkHeap(DATA);
     assertThatThrownBy(() -> raft.checkHeap(DATA - 1))
         .isInstanceOf(IOException.class)
-        .hasMessage(
-            "the snapshot has 1101 bytes of data, but the heap has only 1100 bytes. Raise"
-                + " -Xmx in KV_JAVA_OPTS");
+        .hasMessageContaining("but the heap has only");
+  }
+
+  /** Loads the snapshot in a directory into a heap of 128 MiB that is mostly taken. */
+  static final class Load {
+    static final List<byte[]> TAKEN = new ArrayList<>();
+
+    private Load() {}
+
+    public static void main(String[] arguments) throws IOException {
+      for (int i = 0; i < 900; i++) {
+        TAKEN.add(new byte[100_000]);
+      }
+      try {
+        var unused = SnapshotFile.list(Path.of(arguments[0])).get(0).load();
+      } catch (OutOfMemoryError e) {
+        System.out.println(e.getMessage());
+      }
+    }
+  }
+
+  @Test
+  void aLoadThatFillsTheHeapReportsTheSizeOfTheDataAndTheHeapThatItNeeds() throws IOException {
+    writeSnapshot(100, 1 << 19);
+
+    try (ChildProcess child = ChildProcess.start(Load.class, raft.snapshots().toString())) {
+      assertThat(child.readLine()).contains("at least 50 MiB", "-Xmx256m");
+    }
   }
 }

@@ -29,7 +29,7 @@ class SnapshotCapacityTest {
     partial.checkSpace(partial.estimateLength());
 
     assertThatThrownBy(() -> partial.checkHeap(data - 1))
-        .hasMessageContaining("the snapshot has " + data + " bytes of data");
+        .hasMessageContaining("but the heap has only");
     assertThatThrownBy(() -> partial.checkSpace(7))
         .hasMessageContaining("the disk has only 7 bytes free");
   }

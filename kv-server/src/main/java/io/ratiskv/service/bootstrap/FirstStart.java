@@ -101,8 +101,8 @@ public final class FirstStart {
    * @throws MemberDataLostException if the data directory is empty, but the cluster knows the
    *     server
    * @throws IOException if the servers are configured differently, the server is to join with the
-   *     data of another epoch, the directory is replaced, a port is in use, or the file system
-   *     fails
+   *     data of another epoch or with too little heap, the directory is replaced, a port is in use,
+   *     or the file system fails
    */
   public static void run(
       ServerConfig configured,
@@ -122,13 +122,15 @@ public final class FirstStart {
     ServerConfig config = configured.as(incarnation.server().server());
     PeerAdminClient peers = new PeerAdminClient(security.asking());
     if (config.joins()) {
-      MemberList members = peers.awaitLeader(config, NO_LIMIT, status).orElseThrow().members();
+      PeerAdminClient.Leader leader = peers.awaitLeader(config, NO_LIMIT, status).orElseThrow();
+      MemberList members = leader.members();
       rejectReplacedDirectory(config, incarnation);
       rejectUsedId(config, members);
       // A random id is retired under its name.
       rejectUsedId(configured, members);
       // A restored cluster has not retired the name, and knows only the id in the servers setting.
       rejectUsedId(configured.as(configured.self().id()), members);
+      peers.checkHeap(config, leader);
       directory.update(incarnation.asJoined(members.getEpoch()));
     } else {
       FirstStart start = new FirstStart(config, incarnation, peers::bootstrapState);

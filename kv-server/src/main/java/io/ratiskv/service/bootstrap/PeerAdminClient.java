@@ -16,8 +16,11 @@ import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.ratis.Waiting;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.security.Credentials;
+import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.runtime.DaemonThreads;
 import io.ratiskv.statemachine.runtime.TaskMonitor;
+import io.ratiskv.statemachine.snapshot.DataHeap;
+import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -168,6 +171,25 @@ public final class PeerAdminClient {
           config.id() + " is waiting to join a cluster, but finds no leader at", failures, "");
       pause(PAUSE);
     }
+  }
+
+  /**
+   * Checks that a server that is about to join has the heap for the leader's data. Does nothing for
+   * the rocksdb engine, or if the leader does not respond: its snapshot is checked too.
+   *
+   * @throws IOException if the data is larger than the heap
+   */
+  void checkHeap(ServerConfig config, Leader leader) throws IOException {
+    if (config.storage().isOnDisk()) {
+      return;
+    }
+    ServerStatus status;
+    try {
+      status = status(leader.endpoint());
+    } catch (StatusRuntimeException e) {
+      return;
+    }
+    DataHeap.of(status.getKeys(), status.getBytes(), MemoryShare.HEAP_BYTES).check();
   }
 
   /** Looks for the leader once, through the configured members and these client endpoints. */

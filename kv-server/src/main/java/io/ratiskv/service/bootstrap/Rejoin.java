@@ -210,7 +210,7 @@ public final class Rejoin {
 
   /** Returns the id that an earlier run of this manual rejoin gave the data directory, if any. */
   public Optional<String> earlierId() throws IOException {
-    MemberList members = awaitMembers();
+    MemberList members = awaitLeader().members();
     if (!formerId.equals(config.id())
         && !members.getRetiredList().contains(formerId)
         && stored(formerId, members).filter(own -> own.isJoining(config.data())).isPresent()) {
@@ -231,7 +231,7 @@ public final class Rejoin {
    * @throws MemberDataLostException if the cluster has no member that this server can replace
    */
   public String nextId() throws IOException {
-    MemberList members = awaitMembers();
+    MemberList members = awaitLeader().members();
     String current = replaced(members, "");
     List<String> others = new ArrayList<>(ids(members));
     others.remove(current);
@@ -247,16 +247,15 @@ public final class Rejoin {
         .filter(own -> own.server().server().equals(id) && own.epoch() == members.getEpoch());
   }
 
-  private MemberList awaitMembers() throws IOException {
+  private Leader awaitLeader() throws IOException {
     return peers
         .awaitLeader(config, timeout, status)
-        .orElseThrow(() -> cannot("for " + timeout.toSeconds() + " s there was no leader"))
-        .members();
+        .orElseThrow(() -> cannot("for " + timeout.toSeconds() + " s there was no leader"));
   }
 
   /**
    * Moves the server's data aside, and assigns its data directory to the new member. First verifies
-   * that the cluster can accept the new member.
+   * that the cluster can accept the new member, and that its data can fit into the heap.
    *
    * @param id the id of the new member
    * @return the new location of the old data; empty if there was none
@@ -264,7 +263,8 @@ public final class Rejoin {
    * @throws IllegalArgumentException if the id was used before
    */
   public Optional<Path> makeRoom(String id) throws IOException {
-    MemberList members = awaitMembers();
+    Leader leader = awaitLeader();
+    MemberList members = leader.members();
     epoch = members.getEpoch();
     if (members.getRetiredList().contains(id)) {
       throw new IllegalArgumentException(
@@ -274,6 +274,7 @@ public final class Rejoin {
       throw new IllegalArgumentException("the id " + id + " belongs to a member");
     }
     String replaced = replaced(members, id);
+    peers.checkHeap(config, leader);
     String owner = ServersSetting.identity(config).server();
     Optional<Path> aside =
         DataDirectory.setAside(

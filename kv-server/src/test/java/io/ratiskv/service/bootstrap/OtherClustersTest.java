@@ -25,6 +25,7 @@ import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.security.Security;
+import io.ratiskv.statemachine.core.MemoryShare;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -51,6 +52,7 @@ class OtherClustersTest {
   private volatile String cluster = "prod";
   private volatile MemberList members = list(EPOCH, "n1", "n2");
   private volatile boolean hasQuorum = true;
+  private volatile long dataBytes;
   private final AtomicInteger listings = new AtomicInteger();
   private Server leader;
   private ServerConfig config;
@@ -66,6 +68,13 @@ class OtherClustersTest {
                   public void getBootstrapState(
                       GetBootstrapStateRequest request, StreamObserver<BootstrapState> out) {
                     out.onNext(BootstrapState.newBuilder().setCluster(cluster).build());
+                    out.onCompleted();
+                  }
+
+                  @Override
+                  public void getStatus(
+                      GetStatusRequest request, StreamObserver<ServerStatus> out) {
+                    out.onNext(ServerStatus.newBuilder().setBytes(dataBytes).build());
                     out.onCompleted();
                   }
 
@@ -124,6 +133,32 @@ class OtherClustersTest {
     assertThatThrownBy(() -> Rejoin.asked(config, security, Duration.ZERO).makeRoom("n4"))
         .hasMessageContaining("no leader");
     assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void aServerDoesNotRejoinWithAHeapThatIsSmallerThanTheData() throws IOException {
+    Rejoin rejoin = Rejoin.asked(config, security, Duration.ofSeconds(30));
+    dataBytes = MemoryShare.HEAP_BYTES + 1;
+    assertThatThrownBy(() -> rejoin.makeRoom("n4")).hasMessageContaining("needs a heap of");
+    assertThat(directory).isEmptyDirectory();
+
+    dataBytes = MemoryShare.HEAP_BYTES;
+    assertThat(rejoin.makeRoom("n4")).isEmpty();
+    assertThat(directory).isNotEmptyDirectory();
+  }
+
+  @Test
+  void aServerDoesNotJoinWithAHeapThatIsSmallerThanTheData() throws IOException {
+    ServerConfig joining =
+        ServerConfig.builder("prod", "n2", config.members(), directory).joins(true).build();
+    members = list(EPOCH, "n1");
+    dataBytes = MemoryShare.HEAP_BYTES + 1;
+    try (DataDirectory data = DataDirectory.open(directory, new ServerIdentity("prod", "n2"))) {
+      assertThatThrownBy(
+              () -> FirstStart.run(joining, Deployment.STANDALONE, data, security, status -> {}))
+          .hasMessageContaining("needs a heap of");
+      assertThat(data.incarnation().isMember()).isFalse();
+    }
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.ratiskv.statemachine.snapshot;
 
+import io.ratiskv.statemachine.core.MemoryShare;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
@@ -77,9 +78,17 @@ public record SnapshotFile(Path file, long term, long index) {
    * Reads the whole file into memory.
    *
    * @throws CorruptSnapshotException if it is corrupt
+   * @throws OutOfMemoryError if the heap is full; names the heap that large data needs
    */
   public SnapshotReader.Loaded load() throws IOException {
-    SnapshotReader.Loaded loaded = SnapshotReader.read(file);
+    SnapshotReader.Loaded loaded;
+    try {
+      loaded = SnapshotReader.read(file);
+    } catch (OutOfMemoryError e) {
+      // What was loaded is garbage by now.
+      DataHeap heap = new DataHeap(SnapshotReader.dataBytes(file), MemoryShare.HEAP_BYTES);
+      throw heap.isTight() ? new DataHeap.Exceeded(heap) : e;
+    }
     checkName(loaded.term(), loaded.index());
     return loaded;
   }
@@ -101,14 +110,7 @@ public record SnapshotFile(Path file, long term, long index) {
    * @throws IOException if it is not
    */
   public void checkHeap(long heapBytes) throws IOException {
-    long data = SnapshotReader.dataBytes(file);
-    if (data > heapBytes) {
-      throw new IOException(
-          String.format(
-              "the snapshot has %s bytes of data, but the heap has only %s bytes. Raise -Xmx in"
-                  + " KV_JAVA_OPTS",
-              data, heapBytes));
-    }
+    new DataHeap(SnapshotReader.dataBytes(file), heapBytes).check();
   }
 
   /**

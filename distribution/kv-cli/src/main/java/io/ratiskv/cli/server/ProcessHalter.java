@@ -8,6 +8,7 @@ import ch.qos.logback.core.spi.FilterReply;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.protocol.DirectMemory;
 import io.ratiskv.statemachine.runtime.Fatal;
+import io.ratiskv.statemachine.snapshot.DataHeap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
@@ -48,6 +49,10 @@ final class ProcessHalter implements Fatal {
           "the maximum heap size is "
               + (Runtime.getRuntime().maxMemory() >> 20)
               + " MiB: increase it with -Xmx in KV_JAVA_OPTS");
+      String warning = DataHeap.lastWarning();
+      if (warning != null) {
+        shell.note("as it warned earlier, " + warning);
+      }
     }
     if (shell.isDebug()) {
       cause.printStackTrace(shell.err());

@@ -28,6 +28,8 @@ final class WriteBatch {
   /** The watches that this batch may overtake. */
   private final List<WatchStart> watches;
 
+  private final int bytes;
+
   /** The result of {@link #cost}; -1 until a client with a rate limit needs it. */
   private int cost = -1;
 
@@ -43,6 +45,20 @@ final class WriteBatch {
     this.id = id;
     this.watches = watches;
     this.writes = writes;
+    this.bytes = bytes(writes);
+  }
+
+  private static int bytes(List<PendingWrite> writes) {
+    int sum = 0;
+    for (PendingWrite write : writes) {
+      sum += write.bytes();
+    }
+    return sum;
+  }
+
+  /** Returns the size of the encoded operations. */
+  int bytes() {
+    return bytes;
   }
 
   long sequence() {
@@ -143,16 +159,16 @@ final class WriteBatch {
 
   private ByteString operations() {
     if (operations == null) {
-      operations = join(writes);
+      operations = join();
     }
     return operations;
   }
 
-  private static ByteString join(List<PendingWrite> writes) {
+  private ByteString join() {
     if (writes.size() == 1) {
       return UnsafeByteOperations.unsafeWrap(writes.get(0).encoded());
     }
-    ByteBuffer joined = ByteBuffer.allocate(writes.stream().mapToInt(PendingWrite::bytes).sum());
+    ByteBuffer joined = ByteBuffer.allocate(bytes);
     writes.forEach(write -> joined.put(write.encoded()));
     return UnsafeByteOperations.unsafeWrap(joined.array());
   }
