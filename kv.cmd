@@ -22,6 +22,10 @@ set _kv_flags=-XX:TieredStopAtLevel=1 -XX:+DisplayVMOutputToStderr -Xlog:disable
 for %%c in (bench export history import redis restore undo) do if "%~1"=="%%c" set _kv_flags=-Xlog:disable -Xlog:all=warning:stderr
 for %%c in (dev rejoin server) do if "%~1"=="%%c" set _kv_flags=%KV_SERVER_JAVA_OPTS%
 
+rem Only the commands that can issue certificates get Bouncy Castle's large jars.
+set "_kv_jars=%_kv_lib%\*"
+for %%c in (certificate shell) do if "%~1"=="%%c" set "_kv_jars=%_kv_lib%\*;%_kv_lib%\certificate\*"
+
 rem cmd parses the arguments again here. If an operator cuts them short, the final dot is missing.
 set _kv_line=%* .
 if not "%_kv_line:~-2%"==" ." goto changed
@@ -37,7 +41,7 @@ shift
 goto word
 
 :run
-"%_kv_java%" "-Djdk.serialFilter=!*" -Dfile.encoding=UTF-8 -Djdk.console=java.base --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow %_kv_flags% %KV_JAVA_OPTS% -cp "%_kv_lib%\*" io.ratiskv.cli.WindowsMain
+"%_kv_java%" "-Djdk.serialFilter=!*" -Dfile.encoding=UTF-8 -Djdk.console=java.base --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow %_kv_flags% %KV_JAVA_OPTS% -cp "%_kv_jars%" io.ratiskv.cli.WindowsMain
 exit /b %errorlevel%
 
 :changed

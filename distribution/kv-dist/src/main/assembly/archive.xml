@@ -13,6 +13,19 @@
       <outputDirectory>lib</outputDirectory>
       <useProjectArtifact>false</useProjectArtifact>
       <scope>runtime</scope>
+      <excludes>
+        <exclude>org.bouncycastle:*</exclude>
+      </excludes>
+      <fileMode>0644</fileMode>
+    </dependencySet>
+    <!-- Outside lib/*, which is the class path of servers and of the manual's programs. -->
+    <dependencySet>
+      <outputDirectory>lib/certificate</outputDirectory>
+      <useProjectArtifact>false</useProjectArtifact>
+      <scope>runtime</scope>
+      <includes>
+        <include>org.bouncycastle:*</include>
+      </includes>
       <fileMode>0644</fileMode>
     </dependencySet>
   </dependencySets>

@@ -137,6 +137,9 @@ class CertificateTest {
     assertThat(issue("root", "x").err()).contains("peer, admin, client, read-only");
     assertThat(issue("client", "a/b").exitCode()).isEqualTo(2);
     assertThat(issue("client", "x", "--days", "0").exitCode()).isEqualTo(2);
+    Run international = issue("peer", "n1", "b\u00fcro.example");
+    assertThat(international.exitCode()).isEqualTo(2);
+    assertThat(international.err()).contains("must be ASCII");
   }
 
   @Test

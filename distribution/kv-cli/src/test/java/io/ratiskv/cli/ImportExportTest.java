@@ -22,7 +22,6 @@ import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
 import java.io.IOException;
-import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -131,7 +130,7 @@ class ImportExportTest {
         arguments("a,\tsecret\nb,\t2\n", "seems to be ',', but the rows also have a stray tab"),
         arguments("a;secret\t\nb\t;2\n", "seems to be ';', but the rows also have a stray tab"),
         arguments("Prices\na,secret\n", "Remove the row if it is a title"),
-        arguments("a,1\nb,sec\0ret\n", "line 2: the text has a NUL character"),
+        arguments("a,1\nb,sec\0ret\n", "standard input has a NUL character"),
         arguments("a,1\nb," + "x".repeat(Limits.MAX_VALUE_BYTES + 1), "line 2: the value has"),
         arguments(
             "{\"key\":\"a\",\"value\":\"1\"}\n{\"key\":\"b\",\"value\":\"secret",
@@ -154,12 +153,11 @@ class ImportExportTest {
   }
 
   @Test
-  void anEncodingIsDetectedOrSpecifiedButNeverGuessed() {
-    byte[] latin = "a;1,5\nb;K\u00e4se\n".getBytes(ISO_8859_1);
-    assertThat(kv(latin, "import", "-").err()).contains("line 2: the text is not valid UTF-8");
-    kv(latin, "import", "--encoding", "windows-1252", "-");
+  void anEncodingComesFromTheByteOrderMarkOrTheOption() {
+    kv("a;1,5\nb;K\u00e4se\n".getBytes(ISO_8859_1), "import", "--encoding", "windows-1252", "-");
     kv("\uFEFFc\t\u00fc\r\n".getBytes(UTF_16LE), "import", "-");
-    assertThat(contents()).isEqualTo("a=1,5 b=K\u00e4se c=\u00fc");
+    kv("d,\u4e00\n".getBytes(UTF_16LE), "import", "--encoding", "UTF-16LE", "-");
+    assertThat(contents()).isEqualTo("a=1,5 b=K\u00e4se c=\u00fc d=\u4e00");
   }
 
   @Test
@@ -231,14 +229,6 @@ class ImportExportTest {
   void aByteOrderMarkInsideAQuotedCellIsKept() {
     importText("a,\"1\n\uFEFF2\"\n");
     assertThat(contents()).isEqualTo("a=1\n\uFEFF2");
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"UTF-16LE", "UTF-16BE"})
-  void utf16WithoutAByteOrderMarkIsDetectedForNonLatinText(String encoding) {
-    kv("\u0434\u0430,\u4e00\n".getBytes(Charset.forName(encoding)), "import", "-");
-    kv("\u4e00,\u0434\n".getBytes(Charset.forName(encoding)), "import", "-");
-    assertThat(contents()).isEqualTo("\u0434\u0430=\u4e00 \u4e00=\u0434");
   }
 
   static List<Arguments> lossyFiles() {

@@ -49,10 +49,8 @@ class ImportMessagesTest {
   }
 
   @Test
-  void aBinaryDumpIsNamedInsteadOfAdvisingAnEncoding() {
-    assertThat(validate("RATISKV\0\0\1")).contains("kv restore");
-    assertThat(validate("\0".repeat(16) + "\355\332\14\355")).contains("etcd snapshot");
-    assertThat(validate("REDIS0011\372")).contains("RDB file");
-    assertThat(validate("REDIS0011,1")).contains("is valid");
+  void theErrorForABackupNamesTheCommandThatConvertsIt() {
+    assertThat(validate("RATISKV\0\0\1")).contains("kv export --backup");
+    assertThat(validate("RATISKV\0\377")).contains("kv export --backup");
   }
 }

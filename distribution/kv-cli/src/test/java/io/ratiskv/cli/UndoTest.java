@@ -232,6 +232,8 @@ class UndoTest {
               assertThat(run.exitCode()).isEqualTo(2);
               assertThat(run.err()).contains("line 2", message, "Nothing was changed");
             });
+    assertThat(run(new byte[] {'{', '"', (byte) 0xe4, '"'}, "undo", "-").err())
+        .contains("standard input is not valid text", "as UTF-8", "Nothing was changed");
     assertThat(undo(second.replaceFirst("\"epoch\":\"\\d+", "\"epoch\":\"7")).err())
         .contains("another cluster", "their epoch is 7");
     assertThat(contents()).isEqualTo("a=0 b=0");

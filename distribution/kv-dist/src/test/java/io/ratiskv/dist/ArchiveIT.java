@@ -48,6 +48,20 @@ class ArchiveIT {
   }
 
   @Test
+  void theCommandAndTheShellIssueCertificatesAlthoughBouncyCastleIsNotOnTheUsualClassPath(
+      @TempDir Path directory) throws Exception {
+    String script =
+        """
+        cp -r "$1/bin" .; ln -s "$1/lib" lib; touch cache
+        bin/kv certificate peer n1
+        echo 'certificate client billing' | bin/kv shell
+        """;
+
+    assertThat(Bash.run(directory, script, Packages.TREE)).contains("peer/n1", "client/billing");
+    assertThat(Packages.TREE.resolve("lib")).isDirectoryNotContaining("glob:**/bc*.jar");
+  }
+
+  @Test
   void everyFileThatTheReadmeLinksToIsInTheArchive() throws Exception {
     String readme = Files.readString(Packages.TREE.resolve("README.md"));
     assertThat(Pattern.compile("]\\(([^):#]+)[)#]").matcher(readme).results())

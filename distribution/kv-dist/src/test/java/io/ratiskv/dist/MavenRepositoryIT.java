@@ -54,7 +54,7 @@ class MavenRepositoryIT {
     for (String name : Stream.concat(libraries.stream(), Stream.of("kv-bom")).toList()) {
       assertThat(file(group.resolve(name), "\\.pom"))
           .content()
-          .doesNotContain("<parent>", "${", "<scope>test");
+          .doesNotContain("<parent>", "${", "<scope>test", "bouncycastle", "<artifactId>kv-cli<");
     }
   }
 

@@ -51,6 +51,7 @@ class ThirdPartyIT {
             "This product bundles gRPC",
             "Eclipse Public License - v 2.0",
             "Neither the name of JLine",
+            "The Legion of the Bouncy Castle",
             "The LevelDB Authors",
             "Julian R Seward");
   }
@@ -102,8 +103,8 @@ class ThirdPartyIT {
   }
 
   private static List<Path> jars() throws IOException {
-    try (Stream<Path> files = Files.list(Packages.TREE.resolve("lib"))) {
-      return files.toList();
+    try (Stream<Path> files = Files.walk(Packages.TREE.resolve("lib"))) {
+      return files.filter(Files::isRegularFile).toList();
     }
   }
 }

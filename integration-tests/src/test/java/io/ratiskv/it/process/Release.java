@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.apache.ratis.thirdparty.com.google.gson.JsonParser;
 
 /** The releases whose data this version opens, as {@code releases/keep} has recorded them. */
 public enum Release {
@@ -98,9 +99,14 @@ public enum Release {
     return Files.exists(file("rocksdb-data.zip")) ? List.of("", "rocksdb-") : List.of("");
   }
 
-  /** Returns the contents of recorded data, as {@code kv scan --json} printed them. */
+  /** Returns the contents of recorded data, as {@code kv scan --json} prints them. */
   List<String> contents(String recording) throws IOException {
-    return Files.readAllLines(file(recording + "contents.jsonl"));
+    return withCurrentEscapes(Files.readAllLines(file(recording + "contents.jsonl")));
+  }
+
+  /** Returns equal JSON lines in today's spelling. Releases up to 0.14.0 used other escapes. */
+  static List<String> withCurrentEscapes(List<String> lines) {
+    return lines.stream().map(line -> JsonParser.parseString(line).toString()).toList();
   }
 
   /** Returns what {@code kv history --json} printed for the recorded continuous backup. */

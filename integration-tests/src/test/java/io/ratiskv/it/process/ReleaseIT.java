@@ -262,7 +262,7 @@ class ReleaseIT {
                 .toList());
     assertThat(run("history", continuous.toString(), "--json"))
         .filteredOn(line -> line.startsWith("{"))
-        .isEqualTo(release.history("rocksdb-"));
+        .isEqualTo(Release.withCurrentEscapes(release.history("rocksdb-")));
   }
 
   @ParameterizedTest
@@ -315,7 +315,7 @@ class ReleaseIT {
       List<String> lines = release.compactHistory(recording);
       assertThat(run("history", continuous.toString(), "--compact"))
           .filteredOn(line -> line.startsWith("{"))
-          .isEqualTo(lines);
+          .isEqualTo(Release.withCurrentEscapes(lines));
 
       // Without the first lines, the earlier value can only come from the compact ones.
       List<String> appends = lines.stream().filter(line -> line.contains("\"appended\"")).toList();

@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.Arrays;
 import java.util.Base64;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import org.apache.ratis.thirdparty.com.google.gson.JsonPrimitive;
 
 /** Builds a JSON object. Parsers that store numbers as doubles are exact only up to 2^53. */
 public final class Json {
@@ -54,19 +54,7 @@ public final class Json {
   }
 
   private static String quoted(String value) {
-    StringBuilder quoted = new StringBuilder("\"");
-    for (int i = 0; i < value.length(); i++) {
-      char c = value.charAt(i);
-      if (c == '"' || c == '\\') {
-        quoted.append('\\').append(c);
-      } else if (c < ' ' || c == '<' || c == '\u2028' || c == '\u2029') {
-        // '<' and the line separators could break a script in which the JSON is embedded.
-        quoted.append("\\u").append(HexFormat.of().toHexDigits(c));
-      } else {
-        quoted.append(c);
-      }
-    }
-    return quoted.append('"').toString();
+    return new JsonPrimitive(value).toString();
   }
 
   @Override

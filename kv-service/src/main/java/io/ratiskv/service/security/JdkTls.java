@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
+import org.apache.ratis.thirdparty.com.google.common.base.Throwables;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.OpenSsl;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -44,10 +45,7 @@ final class JdkTls {
   /** Netty tries several names. The first attempt's innermost failure has the system's message. */
   private static String reason(Throwable failure) {
     Throwable attempt = failure.getSuppressed().length > 0 ? failure.getSuppressed()[0] : failure;
-    while (attempt.getCause() != null) {
-      attempt = attempt.getCause();
-    }
-    return String.valueOf(attempt.getMessage());
+    return String.valueOf(Throwables.getRootCause(attempt).getMessage());
   }
 
   /**

@@ -1,16 +1,16 @@
 package io.ratiskv.service.security;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import org.apache.ratis.thirdparty.com.google.common.primitives.Bytes;
 
 /** Reads hand-edited UTF-8 files, such as settings and access rules. */
 public final class TextFile {
@@ -25,7 +25,7 @@ public final class TextFile {
    * Returns the text without a byte order mark.
    *
    * @throws IOException if there is no such file, or it is too large or not in UTF-8; the message
-   *     names the file and the line
+   *     names the file
    */
   public static String read(Path file) throws IOException {
     byte[] bytes;
@@ -47,21 +47,16 @@ public final class TextFile {
           "%s is larger than %d MiB, the limit for settings and access rules: check the file name"
               .formatted(file, MAX_BYTES >> 20));
     }
-    CharBuffer decoded = CharBuffer.allocate(bytes.length);
-    boolean fails = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes), decoded, true).isError();
-    String text = decoded.flip().toString();
     // UTF-16 encodes each ASCII character with a zero byte.
-    if (new String(bytes, ISO_8859_1).indexOf('\0') >= 0) {
+    if (Bytes.contains(bytes, (byte) 0)) {
       throw new IOException(file + " appears to be UTF-16: save it as UTF-8");
     }
-    if (fails) {
-      long line = 1 + text.chars().filter(c -> c == '\n').count();
+    try {
+      String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+      return text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
+    } catch (CharacterCodingException e) {
       throw new IOException(
-          file
-              + ", line "
-              + line
-              + " is not valid UTF-8 (it may be ISO-8859-1): save the file as UTF-8");
+          file + " is not valid UTF-8 (it may be ISO-8859-1): save the file as UTF-8", e);
     }
-    return text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
   }
 }

@@ -29,10 +29,10 @@ class TextFileTest {
   }
 
   @Test
-  void aLatin1FileIsRejectedWithTheNumberOfItsFirstInvalidLine() throws IOException {
+  void aLatin1FileIsRejectedWithItsName() throws IOException {
     Path file = file("a\nb\nGrüße\nÜ", ISO_8859_1);
     assertThatThrownBy(() -> TextFile.read(file))
-        .hasMessageStartingWith(file + ", line 3 is not valid UTF-8 (it may be ISO-8859-1)");
+        .hasMessageStartingWith(file + " is not valid UTF-8 (it may be ISO-8859-1)");
   }
 
   @Test

@@ -13,6 +13,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.apache.ratis.thirdparty.com.google.common.base.Throwables;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,11 +45,7 @@ record StatusResponse(String id, String endpoint, @Nullable ServerStatus status,
     try {
       return new StatusResponse(endpoint, admin.status(endpoint), "");
     } catch (KvException e) {
-      Throwable cause = e;
-      while (cause.getCause() != null) {
-        cause = cause.getCause();
-      }
-      String words = String.valueOf(cause.getMessage());
+      String words = String.valueOf(Throwables.getRootCause(e).getMessage());
       return new StatusResponse(endpoint, null, NETTY_PREFIX.matcher(words).replaceFirst(""));
     }
   }

@@ -124,23 +124,19 @@ record CsvRows(
     return !Boolean.FALSE.equals(hasQuoting);
   }
 
-  private List<String> twoColumns(CsvRecord row) throws IOException {
+  private List<String> twoColumns(CsvRecord row) {
     if (!hasTwoColumns(row.getFields())) {
       throw new BadFileException(row.getStartingLineNumber(), describeColumns(row));
     }
     return row.getFields();
   }
 
-  private String describeColumns(CsvRecord row) throws IOException {
+  private String describeColumns(CsvRecord row) {
     String name = delimiter == '\t' ? "a tab" : "'" + delimiter + "'";
     String problem =
         "expected 2 columns (key and value) separated by %s, found %d"
             .formatted(name, row.getFieldCount());
     String first = row.getField(0);
-    if (row.getFieldCount() == 1 && file.isUnmarkedUtf16()) {
-      return "the file has NUL bytes, so it was read as %s: %s. %s"
-          .formatted(file.charset(), problem, CheckedText.NUL_ADVICE);
-    }
     if (row.getFields().stream().anyMatch(cell -> cell.indexOf(delimiter) >= 0)) {
       return problem + QUOTES_AS_DATA;
     }

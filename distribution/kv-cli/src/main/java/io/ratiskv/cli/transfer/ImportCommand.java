@@ -9,6 +9,7 @@ import io.ratiskv.cli.console.SignalHook;
 import io.ratiskv.cli.data.DataCommand;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -84,7 +85,8 @@ public final class ImportCommand extends DataCommand {
   @Option(
       names = "--encoding",
       paramLabel = "NAME",
-      description = "The file's encoding, such as windows-1252. Default: UTF-8 or UTF-16.")
+      description =
+          "The encoding of a file without a byte order mark, such as windows-1252. Default: UTF-8.")
   private @Nullable Charset encoding;
 
   @Option(
@@ -117,6 +119,8 @@ public final class ImportCommand extends DataCommand {
       return ExitCode.DONE.number();
     } catch (BadFileException e) {
       throw rejected(name() + ", " + e.getMessage(), e);
+    } catch (CharConversionException e) {
+      throw rejected(name() + " " + e.getMessage(), e);
     } catch (TemporaryFileException e) {
       throw rejected(String.valueOf(e.getMessage()), e);
     } catch (NoSuchFileException e) {

@@ -1,100 +1,96 @@
 package io.ratiskv.cli.transfer;
 
-import static java.nio.charset.StandardCharsets.UTF_16BE;
-import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.PushbackInputStream;
+import java.io.InputStreamReader;
 import java.io.Reader;
-import java.io.Writer;
 import java.nio.CharBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
-import java.util.function.Function;
+import org.apache.commons.io.ByteOrderMark;
+import org.apache.commons.io.input.BOMInputStream;
 import org.jspecify.annotations.Nullable;
 
-/** A text file that can be read several times. Malformed bytes are errors, never replaced. */
+/**
+ * A text file that can be read several times. Malformed bytes are errors, never replaced.
+ *
+ * @param charset the encoding of the file's byte order mark, or else the given one, or else UTF-8
+ */
 public record ImportFile(Path path, Charset charset) {
-  private static final Charset UTF_32LE = Charset.forName("UTF-32LE");
-  private static final int BUFFER = 1 << 16;
+  private static final String NOT_TEXT =
+      "If it is not text, decompress it, save a workbook as CSV, or convert a backup with"
+          + " 'kv export --backup'";
 
   /**
-   * Detects the encoding and checks the whole file against it.
+   * Checks that a whole file is text.
    *
-   * @param given the encoding of a file without a byte order mark; null for UTF-8 or UTF-16
-   * @throws BadFileException if the file is not text in that encoding
+   * @param given the encoding of a file without a byte order mark, or null. Only UTF-8 permits NUL
+   *     characters, because they usually come from a wrong encoding
+   * @throws CharConversionException if it is not; the message is to follow the file's name
    */
   static ImportFile of(Path path, @Nullable Charset given) throws IOException {
     try (InputStream in = Files.newInputStream(path)) {
-      PushbackInputStream whole = new PushbackInputStream(in, BUFFER);
-      Charset charset = detect(whole, given);
-      new CheckedText(whole, charset, UTF_8.equals(given), e -> e).transferTo(Writer.nullWriter());
+      BOMInputStream bytes = withoutMark(in);
+      Charset charset = charset(bytes, given == null ? UTF_8 : given);
+      check(bytes, charset, UTF_8.equals(given));
       return new ImportFile(path, charset);
     }
   }
 
-  /**
-   * Opens text that is read only once, and so may come from a pipe. The reader checks the encoding
-   * as it goes, and leaves the stream open.
-   *
-   * @param rejection returns the exception that this method or a read throws for invalid text
-   */
-  public static Reader openOnce(
-      InputStream in, Function<BadFileException, RuntimeException> rejection) throws IOException {
-    PushbackInputStream whole = new PushbackInputStream(in, BUFFER);
-    try {
-      return new JoinedText(new CheckedText(whole, detect(whole, null), false, rejection), null);
-    } catch (BadFileException e) {
-      throw rejection.apply(e);
-    }
-  }
-
-  private static Charset detect(PushbackInputStream in, @Nullable Charset given)
+  private static void check(InputStream bytes, Charset charset, boolean allowsNul)
       throws IOException {
-    byte[] start = in.readNBytes(BUFFER);
-    in.unread(start);
-    BinaryFormats.reject(start);
-    // Check UTF-32LE before UTF-16LE: its byte order mark starts with the same two bytes.
-    for (Charset charset : new Charset[] {UTF_8, UTF_32LE, UTF_16LE, UTF_16BE}) {
-      byte[] mark = String.valueOf(JoinedText.BOM).getBytes(charset);
-      if (Arrays.equals(mark, Arrays.copyOf(start, mark.length))) {
-        return charset;
+    Reader text = new InputStreamReader(bytes, charset.newDecoder());
+    char[] part = new char[8_192];
+    try {
+      for (int count = text.read(part); count >= 0; count = text.read(part)) {
+        if (!allowsNul && new String(part, 0, count).indexOf('\0') >= 0) {
+          throw new CharConversionException(
+              ("has a NUL character, so it may not be %s. Name its encoding, such as --encoding"
+                      + " UTF-16LE; --encoding UTF-8 keeps NUL characters. %s")
+                  .formatted(charset, NOT_TEXT));
+        }
       }
+    } catch (CharacterCodingException e) {
+      throw new CharConversionException(
+          ("is not valid %s. Save it as UTF-8 or, if it has no byte order mark, name its encoding,"
+                  + " such as --encoding windows-1252 or --encoding UTF-16LE. %s")
+              .formatted(charset, NOT_TEXT));
     }
-    if (given != null) {
-      return given;
-    }
-    // In UTF-16, line breaks reveal the byte order, whatever the language of the text.
-    int little = countLineBreaks(new String(start, UTF_16LE));
-    int big = countLineBreaks(new String(start, UTF_16BE));
-    if (little != big) {
-      return little > big ? UTF_16LE : UTF_16BE;
-    }
-    if (start.length >= 2 && (start[0] == 0) != (start[1] == 0)) {
-      return start[0] == 0 ? UTF_16BE : UTF_16LE;
-    }
-    return UTF_8;
   }
 
-  private static int countLineBreaks(String text) {
-    return (int) text.chars().filter(c -> c == '\n' || c == '\r').count();
+  /**
+   * Opens text that is read only once, and so may come from a pipe. It must have a byte order mark
+   * or be UTF-8. A read throws a {@link CharacterCodingException} for malformed bytes.
+   */
+  public static Reader openOnce(InputStream in) throws IOException {
+    BOMInputStream bytes = withoutMark(in);
+    return new JoinedText(new InputStreamReader(bytes, charset(bytes, UTF_8).newDecoder()), null);
+  }
+
+  private static BOMInputStream withoutMark(InputStream in) throws IOException {
+    return BOMInputStream.builder()
+        .setInputStream(in)
+        .setByteOrderMarks(
+            ByteOrderMark.UTF_8,
+            ByteOrderMark.UTF_16LE,
+            ByteOrderMark.UTF_16BE,
+            ByteOrderMark.UTF_32LE,
+            ByteOrderMark.UTF_32BE)
+        .get();
+  }
+
+  private static Charset charset(BOMInputStream bytes, Charset unmarked) throws IOException {
+    return bytes.hasBOM() ? Charset.forName(bytes.getBOMCharsetName()) : unmarked;
   }
 
   /** Opens the text without its byte order marks; see {@link JoinedText}. */
   Reader open(@Nullable Character delimiter) throws IOException {
     return new JoinedText(Files.newBufferedReader(path, charset), delimiter);
-  }
-
-  /** Returns whether the file is read as UTF-16 although it has no byte order mark. */
-  boolean isUnmarkedUtf16() throws IOException {
-    try (Reader reader = Files.newBufferedReader(path, charset)) {
-      return (charset.equals(UTF_16LE) || charset.equals(UTF_16BE))
-          && reader.read() != JoinedText.BOM;
-    }
   }
 
   /** Returns the first characters, at most a few thousand. */

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 final class JoinedText extends Reader {
-  static final char BOM = '\uFEFF';
+  private static final char BOM = '\uFEFF';
 
   private final Reader text;
   private final @Nullable Character delimiter;

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ratiskv.internal.KeyText;
 import io.ratiskv.protocol.Limits;
+import org.apache.ratis.thirdparty.com.google.common.base.Utf8;
 
 /**
  * One key to import. The constructor throws a {@link BadFileException} if the store would reject
@@ -39,12 +40,10 @@ public record Row(long line, byte[] key, byte[] value, long ttlMillis) {
 
   /** Encodes text as UTF-8, rejecting unpaired surrogates with an error for the given line. */
   static byte[] utf8(long line, String text) {
-    for (int i = 0; i < text.length(); i++) {
-      if (Character.isSupplementaryCodePoint(text.codePointAt(i))) {
-        i++;
-      } else if (Character.isSurrogate(text.charAt(i))) {
-        throw new BadFileException(line, "the text is not valid Unicode: unpaired surrogate");
-      }
+    try {
+      int unused = Utf8.encodedLength(text);
+    } catch (IllegalArgumentException e) {
+      throw new BadFileException(line, "the text is not valid Unicode: unpaired surrogate");
     }
     return text.getBytes(UTF_8);
   }

@@ -18,6 +18,7 @@ import io.ratiskv.client.Outcome;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -88,13 +89,15 @@ public final class UndoCommand implements Callable<Integer> {
     Progress progress = new Progress(shell, lines -> "validated " + lines + " lines so far");
     try (EarlierValues values = new EarlierValues();
         InputStream file = isInput ? null : Files.newInputStream(path);
-        Reader text =
-            ImportFile.openOnce(file == null ? shell.in() : file, e -> notText(name, e))) {
+        Reader text = ImportFile.openOnce(file == null ? shell.in() : file)) {
       return undo(new UndoPlan(text, values, progress), name).number();
     } catch (TemporaryFileException e) {
       throw rejected(String.valueOf(e.getMessage()), e);
     } catch (BadFileException e) {
       throw rejected(name + ", " + e.getMessage(), e);
+    } catch (CharacterCodingException e) {
+      throw rejected(
+          name + " is not valid text. Save the output of 'kv history --json' as UTF-8", e);
     } catch (NoSuchFileException e) {
       throw rejected("no such file: " + e.getFile(), e);
     } catch (IOException e) {
@@ -106,12 +109,6 @@ public final class UndoCommand implements Callable<Integer> {
               .formatted(Runtime.getRuntime().maxMemory() >> 20),
           e);
     }
-  }
-
-  private static CommandException notText(String name, BadFileException e) {
-    // The rest of the message is advice for an import.
-    String cause = String.valueOf(e.getMessage()).replaceFirst("\\. .*", "");
-    return rejected(name + ", " + cause + ". Save the output of 'kv history --json' as UTF-8", e);
   }
 
   private static CommandException rejected(String message, @Nullable Exception cause) {

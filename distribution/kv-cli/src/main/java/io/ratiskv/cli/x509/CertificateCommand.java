@@ -118,6 +118,8 @@ public final class CertificateCommand implements Callable<Integer> {
       shell.say(
           directory.resolve(file + ".crt") + ": " + role + "/" + name + " for " + days + " days");
       return ExitCode.DONE.number();
+    } catch (IllegalArgumentException e) {
+      throw new CommandException(ExitCode.USAGE, String.valueOf(e.getMessage()), e);
     } catch (IOException e) {
       String reason = e instanceof AccessDeniedException ? ": permission denied" : "";
       throw new CommandException(

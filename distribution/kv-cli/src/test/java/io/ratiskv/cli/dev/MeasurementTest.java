@@ -80,7 +80,7 @@ class MeasurementTest {
   void theJsonResultHasTheSameFiguresAsTheTable() {
     assertThat(result(0, 0).json(Map.of("what", "a \"b\"\n")))
         .isEqualTo(
-            "{\"what\":\"a \\\"b\\\"\\u000a\",\"seconds\":2.000,\"calls\":{"
+            "{\"what\":\"a \\\"b\\\"\\n\",\"seconds\":2.000,\"calls\":{"
                 + "\"put\":{\"done\":90,\"perSecond\":45.000,\"due\":100,\"p50\":1000.447,"
                 + "\"p90\":1000.447,\"p99\":1000.447,\"p99.9\":1000.447,\"max\":1000.447},"
                 + "\"get\":{\"done\":2,\"perSecond\":1.000,\"due\":1,\"p50\":3002.367,"

@@ -6,19 +6,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.protocol.Pem;
 import java.io.IOException;
-import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.interfaces.ECPrivateKey;
-import java.security.interfaces.RSAPrivateCrtKey;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Set;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.sec.SECObjectIdentifiers;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -29,8 +29,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests parsing of the PEM files that clients and servers use for TLS. */
 class PemTest {
-  private static final byte[] P256 = Authority.oid("2a8648ce3d030107");
-
   @TempDir Path directory;
 
   private final Authority authority = Authority.create("test");
@@ -119,17 +117,10 @@ class PemTest {
   }
 
   /** Encodes the key in the SEC 1 format, as 'openssl ecparam -genkey' does. */
-  private static String oldFormat(ECPrivateKey key) {
-    byte[] number = new byte[32];
-    byte[] shorter = key.getS().toByteArray();
-    int length = Math.min(32, shorter.length);
-    System.arraycopy(shorter, shorter.length - length, number, 32 - length, length);
-    byte[] whole =
-        Authority.sequence(
-            Authority.integer(BigInteger.ONE),
-            Authority.octets(number),
-            Authority.element(0xa0, P256));
-    return pem("EC PARAMETERS", P256) + pem("EC PRIVATE KEY", whole);
+  private static String oldFormat(ECPrivateKey key) throws IOException {
+    ASN1ObjectIdentifier curve = SECObjectIdentifiers.secp256r1;
+    byte[] whole = new org.bouncycastle.asn1.sec.ECPrivateKey(256, key.getS(), curve).getEncoded();
+    return pem("EC PARAMETERS", curve.getEncoded()) + pem("EC PRIVATE KEY", whole);
   }
 
   @Test
@@ -147,19 +138,9 @@ class PemTest {
   void anRsaKeyInTheLegacyPkcs1FormatIsRead() throws Exception {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
     generator.initialize(2048);
-    KeyPair keys = generator.generateKeyPair();
-    RSAPrivateCrtKey rsa = (RSAPrivateCrtKey) keys.getPrivate();
-    byte[] whole =
-        Authority.sequence(
-            Authority.integer(BigInteger.ZERO),
-            Authority.integer(rsa.getModulus()),
-            Authority.integer(rsa.getPublicExponent()),
-            Authority.integer(rsa.getPrivateExponent()),
-            Authority.integer(rsa.getPrimeP()),
-            Authority.integer(rsa.getPrimeQ()),
-            Authority.integer(rsa.getPrimeExponentP()),
-            Authority.integer(rsa.getPrimeExponentQ()),
-            Authority.integer(rsa.getCrtCoefficient()));
+    PrivateKeyInfo rsa =
+        PrivateKeyInfo.getInstance(generator.generateKeyPair().getPrivate().getEncoded());
+    byte[] whole = rsa.parsePrivateKey().toASN1Primitive().getEncoded();
     Path old = file("rsa.key", pem("RSA PRIVATE KEY", whole));
     assertThatThrownBy(() -> Pem.identity(certificate, old))
         .hasMessage(old + " does not match the certificate in " + certificate);
