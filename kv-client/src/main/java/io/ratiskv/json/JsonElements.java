@@ -25,19 +25,21 @@ final class JsonElements {
   /**
    * Pairs each element with an equal one of the second array, and equal elements in their order.
    *
-   * @return false, possibly after some pairs, if an element has no partner
+   * @return the elements of the first array that have no partner
    */
-  static boolean matchUnchanged(
+  static List<@Nullable Object> matchUnchanged(
       List<?> before, List<?> after, BiConsumer<@Nullable Object, @Nullable Object> pairs) {
     Map<@Nullable Object, Deque<Integer>> places = placesOf(after);
+    List<@Nullable Object> missing = new ArrayList<>();
     for (Object element : before) {
       Deque<Integer> equal = places.get(element);
       if (equal == null || equal.isEmpty()) {
-        return false;
+        missing.add(element);
+      } else {
+        pairs.accept(element, after.get(equal.remove()));
       }
-      pairs.accept(element, after.get(equal.remove()));
     }
-    return true;
+    return missing;
   }
 
   /**

@@ -8,6 +8,7 @@ import io.ratiskv.json.JsonTrees.Property;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -51,6 +52,9 @@ final class JsonMerge {
 
   private final IdentityHashMap<Map<?, ?>, Unknown> inUpdate = new IdentityHashMap<>();
 
+  /** The elements that the update removes from arrays that keep others and gain none. */
+  private final List<@Nullable Object> removedElements = new ArrayList<>();
+
   JsonMerge(JsonTrees trees, List<Property> unknown) {
     this.trees = trees;
     unknown.forEach(property -> skipped.merge(property, 1, Integer::sum));
@@ -70,6 +74,7 @@ final class JsonMerge {
     Object updateTree = trees.parse(update);
     follow(knownTree, updateTree);
     rejectMoves(knownTree, updateTree);
+    rejectChangedMoves(knownTree, updateTree);
     if (inUpdate.isEmpty()) {
       return update;
     }
@@ -141,14 +146,56 @@ final class JsonMerge {
     } else if (known instanceof List<?> before && update instanceof List<?> after) {
       if (isTypeWrapper(before) && isTypeWrapper(after)) {
         follow(before.get(1), after.get(1));
-        return;
-      }
-      Property property = after.isEmpty() ? null : anyUnknownIn(before);
-      if (property != null && !JsonElements.matchUnchanged(before, after, this::follow)) {
-        throw cannotKeep(
-            property, "it is in an array, and the update changes or removes one of the elements");
+      } else if (!after.isEmpty()) {
+        followElements(before, after);
       }
     }
+  }
+
+  /**
+   * Throws unless each element with unknown properties is unchanged or clearly removed. A changed
+   * element looks like one that was replaced by another, which must not inherit them.
+   */
+  private void followElements(List<?> before, List<?> after) {
+    Map<@Nullable Object, Property> withUnknown = new HashMap<>();
+    for (Object element : before) {
+      Property property = anyUnknownIn(element);
+      if (property != null) {
+        withUnknown.put(element, property);
+      }
+    }
+    if (withUnknown.isEmpty()) {
+      return;
+    }
+    List<@Nullable Object> missing = JsonElements.matchUnchanged(before, after, this::follow);
+    boolean hasNewElement = after.size() > before.size() - missing.size();
+    Set<@Nullable Object> remaining = new HashSet<>(after);
+    for (Object element : missing) {
+      Property property = withUnknown.get(element);
+      if (property != null && hasNewElement) {
+        throw cannotKeep(property, "the update changes or replaces its element of an array");
+      }
+      if (property != null && remaining.contains(element)) {
+        throw cannotKeep(property, "the update removes one of several equal elements of an array");
+      }
+      if (!hasNewElement) {
+        removedElements.add(element);
+      }
+    }
+  }
+
+  /** Throws if an element that an array has lost may have moved elsewhere, and changed there. */
+  private void rejectChangedMoves(@Nullable Object known, @Nullable Object update) {
+    Property property = anyUnknownIn(removedElements);
+    if (property != null && objectsIn(update) > objectsIn(known) - objectsIn(removedElements)) {
+      throw cannotKeep(
+          property, "the update removes its element of an array, and adds an object elsewhere");
+    }
+  }
+
+  private static int objectsIn(@Nullable Object tree) {
+    int own = tree instanceof Map ? 1 : 0;
+    return own + childrenOf(tree).stream().mapToInt(JsonMerge::objectsIn).sum();
   }
 
   /**

@@ -267,16 +267,48 @@ class JsonUpdatesTest {
   }
 
   @Test
-  void changingOrRemovingAnElementIsRejectedOnlyInAnArrayWithUnknownProperties() {
+  void changingAnElementIsRejectedOnlyIfItHasUnknownProperties() {
     String stored = "{'paid':false,'lines':[{'item':'tea','off':20},{'item':'rum'}]}";
     Order changed = new Order(true, List.of(new Line("ale"), new Line("rum")));
     assertRejected(Order.class, stored, changed, "off");
-    assertRejected(Order.class, stored, new Order(true, List.of(new Line("rum"))), "off");
+    assertRejected(Order.class, stored, new Order(true, List.of(new Line("ale"))), "off");
+    assertUpdate(
+        Order.class,
+        stored,
+        new Order(true, List.of(new Line("ale"), new Line("tea"))),
+        "{'paid':true,'lines':[{'item':'ale'},{'item':'tea','off':20}]}");
     assertUpdate(
         Order.class,
         "{'paid':false,'lines':[{'item':'tea'}],'note':1}",
         changed,
         "{'paid':true,'lines':[{'item':'ale'},{'item':'rum'}],'note':1}");
+  }
+
+  @Test
+  void aRemovedElementTakesOnlyItsOwnUnknownPropertiesWithIt() {
+    assertUpdate(
+        Order.class,
+        "{'paid':false,'lines':[{'item':'tea','off':1},{'item':'ale'},{'item':'rum','off':2}]}",
+        new Order(true, List.of(new Line("rum"))),
+        "{'paid':true,'lines':[{'item':'rum','off':2}]}");
+  }
+
+  @Test
+  void removingOneOfTwoElementsThatDifferOnlyInUnknownPropertiesIsRejected() {
+    Order order = new Order(false, List.of(new Line("tea")));
+    for (String lines :
+        List.of("{'item':'tea','off':1},{'item':'tea'}", "{'item':'tea'},{'item':'tea','off':1}")) {
+      assertRejected(Order.class, "{'paid':false,'lines':[" + lines + "]}", order, "off");
+    }
+  }
+
+  @Test
+  void removingAnElementIsRejectedIfItMayHaveMovedAndChanged() {
+    assertRejected(
+        Cart.class,
+        "{'open':[{'item':'tea','off':1},{'item':'rum'}],'bought':[]}",
+        new Cart(List.of(new Line("rum")), List.of(new Line("paid tea"))),
+        "off");
   }
 
   @Test

@@ -100,7 +100,11 @@ final class JavaObjects {
       return bytes;
     } catch (Exception | StackOverflowError e) {
       ApplicationCode.restoreInterrupt(e);
-      throw new IllegalArgumentException("Cannot store the object: " + describe(e), e);
+      String remedy =
+          e instanceof NotSerializableException
+              ? ". Make that class Serializable, or the field that refers to it transient"
+              : "";
+      throw new IllegalArgumentException("Cannot store the object: " + describe(e) + remedy, e);
     }
   }
 

@@ -70,7 +70,7 @@ final class SerialNode {
    * Returns the only object of a stream.
    *
    * @throws IOException if the stream contains a proxy, or a class with primitive fields whose
-   *     {@code writeObject} omits them, against the specification
+   *     {@code writeObject} does not start with them, against the specification
    */
   static SerialNode parse(byte[] stream) throws IOException {
     Parser parser = new Parser(stream, null);
@@ -108,22 +108,31 @@ final class SerialNode {
   }
 
   /**
-   * Returns whether both nodes have the same size, and the same classes with the same fields. Their
-   * bytes can still differ: deserialization changes the capacity of a {@code HashSet}, for example.
+   * Returns whether the objects of both nodes have the same classes, fields and sizes. Their bytes
+   * can still differ: deserialization changes the capacity of a {@code HashSet}, for example, and
+   * which equal strings are the same object.
    */
   boolean hasSameLayout(SerialNode other) throws IOException {
-    return toStream().length == other.toStream().length
-        && descriptors().equals(other.descriptors());
+    return layouts().equals(other.layouts());
   }
 
-  private Set<ByteBuffer> descriptors() throws IOException {
-    Set<ByteBuffer> descriptors = new HashSet<>();
-    for (SerialNode node : reachable()) {
-      if (node.tag == TC_CLASSDESC) {
-        descriptors.add(ByteBuffer.wrap(node.toStream()));
+  /** The sizes also cover the data of a {@code writeObject}, which no descriptor shows. */
+  private record Layout(ByteBuffer descriptor, int bytes, int children) {}
+
+  private Set<Layout> layouts() throws IOException {
+    IdentityHashMap<SerialNode, ByteBuffer> descriptors = new IdentityHashMap<>();
+    Set<Layout> layouts = new HashSet<>();
+    for (SerialNode object : objects()) {
+      SerialNode type = object.children.get(0);
+      ByteBuffer descriptor = descriptors.get(type);
+      if (descriptor == null) {
+        descriptor = ByteBuffer.wrap(type.toStream());
+        descriptors.put(type, descriptor);
       }
+      int bytes = object.gaps.stream().mapToInt(gap -> gap.length).sum();
+      layouts.add(new Layout(descriptor, bytes, object.children.size()));
     }
-    return descriptors;
+    return layouts;
   }
 
   private Set<SerialNode> reachable() {
@@ -161,9 +170,17 @@ final class SerialNode {
       }
       out.write(gaps.get(i));
       if (i < children.size()) {
-        children.get(i).write(out, handles);
+        // Java accepts no reference as the name of an enum constant.
+        boolean needsCopy = tag == TC_ENUM && i == 1 && handles.containsKey(children.get(i));
+        (needsCopy ? children.get(i).copyOfString() : children.get(i)).write(out, handles);
       }
     }
+  }
+
+  private SerialNode copyOfString() {
+    SerialNode copy = new SerialNode(tag);
+    copy.gaps.addAll(gaps);
+    return copy;
   }
 
   /** Returns whether the node starts with a descriptor, and so is numbered after it. */
@@ -267,10 +284,21 @@ final class SerialNode {
       if (type.primitiveBytes > 0 && !type.text.equals(withoutFields)) {
         if (stream[position()] >= TC_BASE && stream[position()] <= TC_MAX) {
           doubtful.add(type.text);
+          rejectContentBeforeFields(type);
         }
         in.skipNBytes(type.primitiveBytes);
       }
       customData(node);
+    }
+
+    /** Throws if a reference or a string seems to be in the place of primitive fields. */
+    private void rejectContentBeforeFields(SerialNode type) throws IOException {
+      for (int at = position(); at < position() + type.primitiveBytes; at++) {
+        if ((stream[at] == TC_REFERENCE || stream[at] == TC_STRING) && stream[at + 1] == 0) {
+          throw new StreamCorruptedException(
+              "the writeObject of " + type.text + " may not start with its fields");
+        }
+      }
     }
 
     /** Reads objects and blocks of bytes up to their end marker. */

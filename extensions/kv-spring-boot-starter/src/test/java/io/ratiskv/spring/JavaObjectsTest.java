@@ -71,7 +71,8 @@ class JavaObjectsTest {
     assertThatThrownBy(() -> defaults.write(List.of(new PriceV1())))
         .hasMessageContainingAll("PriceV1", "ratiskv.trusted-packages");
     assertThat(defaults.read(trusting.write(new PriceV1()))).isNull();
-    assertThatThrownBy(() -> defaults.write(new Object())).hasMessageContaining("Serializable");
+    assertThatThrownBy(() -> defaults.write(new Object()))
+        .hasMessageContainingAll("java.lang.Object", "Serializable", "transient");
     assertThatThrownBy(() -> defaults.write(new ProxyFactory(new ArrayList<>()).getProxy()))
         .hasMessageContaining("is not trusted");
   }

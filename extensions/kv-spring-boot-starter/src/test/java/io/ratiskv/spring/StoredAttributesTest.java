@@ -79,6 +79,23 @@ class StoredAttributesTest {
     }
   }
 
+  /** Writes a reference before its field, whose last five bytes look like a block of data. */
+  static final class Late implements Serializable {
+    private static final long serialVersionUID = 1;
+    long number = 0x77_03_000000L;
+    transient String owner = "anna";
+
+    private void writeObject(ObjectOutputStream out) throws IOException {
+      out.writeObject(owner);
+      out.defaultWriteObject();
+    }
+
+    private void readObject(ObjectInputStream in) throws IOException, ClassNotFoundException {
+      owner = (String) in.readObject();
+      in.defaultReadObject();
+    }
+  }
+
   /** Follows the specification, with a field that starts like an end marker. */
   static final class Regular implements Serializable {
     private static final long serialVersionUID = 1;
@@ -175,6 +192,40 @@ class StoredAttributesTest {
     MapSession now = (MapSession) OBJECTS.read(StoredAttributes.keep(Set.of("b"), stored, next));
 
     assertThat(now.<List<Deceptive>>getAttribute("b").get(2).owner).isEqualTo("anna");
+  }
+
+  @Test
+  void aReferenceBeforeTheFieldsStillPointsToItsObject() {
+    List<Object> value = List.of("ben", "anna", new Late());
+    byte[] stored = session(Map.of("a", List.of(), "b", value));
+    byte[] next = session(Map.of("a", List.of("new"), "b", value));
+
+    MapSession now = (MapSession) OBJECTS.read(StoredAttributes.keep(Set.of("b"), stored, next));
+
+    assertThat(now.<List<Late>>getAttribute("b").get(2).owner).isEqualTo("anna");
+  }
+
+  @Test
+  void anEnumConstantStaysReadableIfItsNameNowPrecedesIt() {
+    List<Object> value = List.of(DayOfWeek.MONDAY.name(), DayOfWeek.MONDAY);
+    byte[] stored = session(Map.of("a", DayOfWeek.MONDAY, "b", value));
+
+    MapSession now =
+        (MapSession)
+            OBJECTS.read(StoredAttributes.keep(Set.of("b"), stored, session(Map.of("b", "lossy"))));
+
+    assertThat(now.<List<Object>>getAttribute("b")).isEqualTo(value);
+  }
+
+  @Test
+  void attributesKeepSharingAnObjectAlthoughDeserializationSeparatesEqualStrings() {
+    List<String> cart = new ArrayList<>();
+    List<Object> order = List.of(cart, DayOfWeek.MONDAY, DayOfWeek.MONDAY.name());
+    byte[] stored = session(Map.of("cart", cart, "order", order));
+
+    MapSession now = (MapSession) OBJECTS.read(rewrite(stored, Set.of("order")));
+
+    assertThat(now.<List<Object>>getAttribute("order").get(0)).isSameAs(now.getAttribute("cart"));
   }
 
   @Test
