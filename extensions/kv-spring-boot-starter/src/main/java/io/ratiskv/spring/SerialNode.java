@@ -29,6 +29,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -77,7 +78,7 @@ final class SerialNode {
    * Returns the only object of a stream.
    *
    * @throws IOException if the stream contains a proxy, or a class with primitive fields whose
-   *     {@code writeObject} omits them, against the specification
+   *     {@code writeObject} does not start with them, against the specification
    */
   static SerialNode parse(byte[] stream) throws IOException {
     Parser parser = new Parser(stream, null);
@@ -122,7 +123,7 @@ final class SerialNode {
       for (SerialNode node : contents.get(i)) {
         if (node.visit(sharing)) {
           node.note = i;
-        } else if (node.tag == TC_OBJECT || node.tag == TC_ARRAY) {
+        } else if (node.isObjectOrArray()) {
           sharing.add(node.note);
           sharing.add(i);
         }
@@ -132,22 +133,41 @@ final class SerialNode {
   }
 
   /**
-   * Returns whether both nodes have the same size, and the same classes with the same fields. Their
-   * bytes can still differ: deserialization changes the capacity of a {@code HashSet}, for example.
+   * Returns whether the objects of both nodes have the same classes, fields and sizes. Their bytes
+   * can still differ: deserialization changes the capacity of a {@code HashSet}, for example, and
+   * which equal strings are the same object.
    */
   boolean hasSameLayout(SerialNode other) {
-    return toStream().length == other.toStream().length
-        && descriptors().equals(other.descriptors());
+    return layouts().equals(other.layouts());
   }
 
-  private Set<ByteBuffer> descriptors() {
-    Set<ByteBuffer> descriptors = new HashSet<>();
+  /** The sizes also cover the data of a {@code writeObject}, which no descriptor shows. */
+  private record Layout(ByteBuffer descriptor, int bytes, int children) {}
+
+  private Set<Layout> layouts() {
+    IdentityHashMap<SerialNode, ByteBuffer> descriptors = new IdentityHashMap<>();
+    Set<Layout> layouts = new HashSet<>();
     for (SerialNode node : reachable()) {
-      if (node.tag == TC_CLASSDESC) {
-        descriptors.add(ByteBuffer.wrap(node.toStream()));
+      if (node.isObjectOrArray()) {
+        ByteBuffer descriptor =
+            descriptors.computeIfAbsent(
+                node.children.get(0), type -> ByteBuffer.wrap(type.toStream()));
+        layouts.add(new Layout(descriptor, node.ownBytes(), node.children.size()));
       }
     }
-    return descriptors;
+    return layouts;
+  }
+
+  private boolean isObjectOrArray() {
+    return tag == TC_OBJECT || tag == TC_ARRAY;
+  }
+
+  private int ownBytes() {
+    int bytes = 0;
+    for (int i = 0; i < gapCount; i++) {
+      bytes += gaps[2 * i + 1] - gaps[2 * i];
+    }
+    return bytes;
   }
 
   private List<SerialNode> reachable() {
@@ -178,6 +198,13 @@ final class SerialNode {
     return Arrays.copyOf(writer.out.array(), writer.out.position());
   }
 
+  private SerialNode copyOfString() {
+    SerialNode copy = new SerialNode(stream, tag);
+    copy.gaps = gaps;
+    copy.gapCount = gapCount;
+    return copy;
+  }
+
   /** Returns whether the node starts with a descriptor, and so is numbered after it. */
   private boolean hasDescriptor() {
     return tag == TC_OBJECT || tag == TC_ARRAY || tag == TC_ENUM || tag == TC_CLASS;
@@ -202,7 +229,10 @@ final class SerialNode {
         int length = node.gaps[2 * i + 1] - node.gaps[2 * i];
         room(length).put(node.stream, node.gaps[2 * i], length);
         if (i < node.children.size()) {
-          write(node.children.get(i));
+          SerialNode child = node.children.get(i);
+          // Java accepts no reference as the name of an enum constant.
+          boolean needsCopy = node.tag == TC_ENUM && i == 1 && child.visitor == this;
+          write(needsCopy ? child.copyOfString() : child);
         }
       }
     }
@@ -321,10 +351,21 @@ final class SerialNode {
       if (type.primitiveBytes > 0 && !type.className.equals(withoutFields)) {
         if (stream[position] >= TC_BASE && stream[position] <= TC_MAX) {
           doubtful.add(type.className);
+          rejectContentBeforeFields(type);
         }
         skip(type.primitiveBytes);
       }
       customData(node);
+    }
+
+    /** Throws if a reference or a string seems to be in the place of primitive fields. */
+    private void rejectContentBeforeFields(SerialNode type) throws IOException {
+      for (int at = position; at < position + type.primitiveBytes; at++) {
+        if ((stream[at] == TC_REFERENCE || stream[at] == TC_STRING) && stream[at + 1] == 0) {
+          throw new StreamCorruptedException(
+              "the writeObject of " + type.className + " may not start with its fields");
+        }
+      }
     }
 
     /** Reads objects and blocks of bytes up to their end marker. */
