@@ -35,7 +35,7 @@ record ValueArgument(
 
   /** What standard input is, as far as that can be seen without reading it. */
   private enum Input {
-    /** A terminal, an empty file, or nothing. */
+    /** A terminal, {@code /dev/null}, or nothing. */
     UNUSED,
     /** A file that another program has started to read, such as a {@code while read} loop. */
     PARTLY_READ,
@@ -83,7 +83,8 @@ record ValueArgument(
     long lines = new String(value, ISO_8859_1).lines().count();
     // For a single line on a shared pipe, we cannot tell whether it was meant as the value.
     boolean mayBeList = lines > 1 && shell.hasInput() && isShared();
-    if (displacedBy != null && (value.length == 0 || mayBeList)) {
+    boolean mayBeUnused = value.length == 0 && !isRegularFile(shell);
+    if (displacedBy != null && (mayBeUnused || mayBeList)) {
       throw usage(
           "the word after KEY may be the value or the option %s. Put options before KEY, and write: %s"
               .formatted(displacedBy, AS_DATA));
@@ -124,7 +125,7 @@ record ValueArgument(
     }
     try {
       long position = file.getChannel().position();
-      if (file.getChannel().size() == 0) {
+      if (file.getChannel().size() == 0 && !isRegularFile(shell)) {
         return Input.UNUSED;
       }
       // On Windows, a pipe may report a position too.
@@ -132,6 +133,11 @@ record ValueArgument(
     } catch (IOException e) {
       return Input.AVAILABLE; // A pipe has no position.
     }
+  }
+
+  /** Tells an empty file, which a script has chosen, from the empty input of a service. */
+  private static boolean isRegularFile(Shell shell) {
+    return shell.in() instanceof FileInputStream && Files.isRegularFile(Path.of("/dev/stdin"));
   }
 
   /**

@@ -62,6 +62,16 @@ class ValueTest {
     assertThat(errors("printf 'a\\nb\\nc\\n' | \"$@\"")).doesNotContain("VALUE");
   }
 
+  @Test
+  void anEmptyFileIsReadLikeAnyOtherFileButTheNullDeviceIsNoValue(@TempDir Path directory)
+      throws Exception {
+    assumeThat(Path.of("/dev/stdin")).exists();
+    Path empty = Files.createFile(directory.resolve("empty"));
+    assertThat(errors("\"$@\" -v < '%s'".formatted(empty))).contains("127.0.0.1:1");
+    assertThat(errors("\"$@\" -- - < '%s'".formatted(empty))).contains("omit VALUE");
+    assertThat(errors("\"$@\" -v < /dev/null")).contains("may be the value or the option");
+  }
+
   /**
    * Runs a script in which "$@" is {@code kv put k}, and returns its standard error. No server is
    * listening.
@@ -79,9 +89,9 @@ class ValueTest {
                     System.getProperty("java.class.path"),
                     "io.ratiskv.cli.Kv",
                     "put",
-                    "k",
                     "--endpoints=127.0.0.1:1",
-                    "--timeout=1ms"))
+                    "--timeout=1ms",
+                    "k"))
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .start();
     return new String(process.getErrorStream().readAllBytes(), UTF_8);
