@@ -28,8 +28,8 @@ import io.ratiskv.service.config.PlainText;
 import io.ratiskv.service.config.RatisMapping;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.config.TestHooks;
+import io.ratiskv.service.http.HttpData;
 import io.ratiskv.service.http.HttpServer;
-import io.ratiskv.service.monitor.HttpData;
 import io.ratiskv.service.monitor.ServerRelease;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.security.Security;
@@ -317,7 +317,7 @@ public final class KvServer implements AutoCloseable {
       service.start();
       raft.serve(new RatisTools(raft.raft(), context.security().asking(), config.cluster()));
       if (context.http() != null) {
-        context.http().show(service.status(), service.otherMembers());
+        context.http().show(service.status());
       }
       return new KvServer(context, directory, gate, raft, service, membership);
     } catch (IOException | RuntimeException | Error e) {

@@ -89,7 +89,6 @@ public final class ServerWiring implements AutoCloseable {
   private final ReplyMemory replies;
   private final DefaultDataLimit defaultLimit;
   private final StatusReport status;
-  private final OtherMembers otherMembers;
   private final Server server;
   private final InetSocketAddress address;
   private final RatisRaft raft;
@@ -210,7 +209,6 @@ public final class ServerWiring implements AutoCloseable {
             committer.dataLimit()::setDerived);
     ServerReports reports = new ServerReports(() -> others.of(cluster.get()));
     raft.membership().checkNewServersWith(reports);
-    otherMembers = new OtherMembers(endpoint -> others.of(cluster.get()).status(endpoint));
     AdminHandler admin =
         new AdminHandler(
             status,
@@ -219,7 +217,7 @@ public final class ServerWiring implements AutoCloseable {
             new Membership(raft, parameters, reports, reports::featureLevel),
             leadershipTransfer,
             () -> memberDisks.addTo(defaultLimit.addTo(self)),
-            otherMembers);
+            new OtherMembers(endpoint -> others.of(cluster.get()).status(endpoint)));
 
     checks =
         List.of(
@@ -320,10 +318,6 @@ public final class ServerWiring implements AutoCloseable {
   /** Returns the source of this server's status, readiness and metrics. */
   StatusReport status() {
     return status;
-  }
-
-  OtherMembers otherMembers() {
-    return otherMembers;
   }
 
   /**

@@ -1,4 +1,4 @@
-/** The configuration of one server: its members, directories, limits and certificates. */
+/** The configuration of one server: its members, directory, ports and timeouts. */
 @NullMarked
 package io.ratiskv.service.config;
 

@@ -1,4 +1,4 @@
-/** The client port: TLS, authentication and connection limits. */
+/** The client port: TLS, limits on connections and memory, and the check of a call's cluster. */
 @NullMarked
 package io.ratiskv.service.grpc;
 

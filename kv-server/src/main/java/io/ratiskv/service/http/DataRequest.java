@@ -3,8 +3,6 @@ package io.ratiskv.service.http;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ratiskv.service.monitor.Answer;
-import io.ratiskv.service.monitor.HttpCall;
 import io.ratiskv.service.security.Action;
 import java.net.URLDecoder;
 import java.net.URLEncoder;

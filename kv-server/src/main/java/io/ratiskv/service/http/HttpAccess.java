@@ -3,7 +3,6 @@ package io.ratiskv.service.http;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.service.client.Quotas;
-import io.ratiskv.service.monitor.Answer;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Principal;
 import io.ratiskv.service.security.Security;

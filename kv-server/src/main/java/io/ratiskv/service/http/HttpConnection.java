@@ -4,7 +4,6 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.apache.ratis.thirdparty.io.netty.handler.timeout.IdleState.ALL_IDLE;
 
 import io.ratiskv.protocol.Limits;
-import io.ratiskv.service.monitor.Answer;
 import io.ratiskv.service.security.Principal;
 import java.io.ByteArrayOutputStream;
 import java.util.Date;

@@ -1,7 +1,5 @@
 package io.ratiskv.service.http;
 
-import io.ratiskv.service.monitor.Answer;
-
 /** Aborts the handling of a request with an error response. */
 final class HttpError extends RuntimeException {
   private static final long serialVersionUID = 1;

@@ -4,9 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.protocol.v1.ServerStatus;
+import io.ratiskv.service.bootstrap.PeerAdminClient;
 import io.ratiskv.service.metrics.Metrics;
-import io.ratiskv.service.monitor.Answer;
-import io.ratiskv.service.monitor.HttpData;
 import io.ratiskv.service.monitor.OtherMembers;
 import io.ratiskv.service.monitor.StatusReport;
 import io.ratiskv.service.security.Security;
@@ -116,14 +115,12 @@ public final class HttpServer implements AutoCloseable {
   final Security security;
   private final HttpAccess access;
   private final long idleMillis;
+  private final ClusterStatus cluster;
   private final Channel port;
   private volatile String start = "reading data";
-  private volatile @Nullable View view;
+  private volatile @Nullable StatusReport view;
   private volatile @Nullable HttpData data;
   private volatile boolean awaitsData;
-
-  /** What the pages show once the service is running. */
-  private record View(StatusReport service, ClusterStatus cluster) {}
 
   /**
    * Creates a server and starts listening.
@@ -138,6 +135,8 @@ public final class HttpServer implements AutoCloseable {
         new HttpAccess(
             security, address.getAddress().isLoopbackAddress(), Set.of(ALIVE, READY), hosts);
     idleMillis = idleTimeout.toMillis();
+    // These calls accept a server of any cluster, so that the page can report different epochs.
+    cluster = new ClusterStatus(new OtherMembers(new PeerAdminClient(security.asking())::status));
     threads.allowCoreThreadTimeOut(true);
     ChannelFuture bound =
         new ServerBootstrap()
@@ -201,8 +200,8 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /** Sets the source of status, readiness and metrics, which ends the startup phase. */
-  public void show(StatusReport service, OtherMembers others) {
-    view = new View(service, new ClusterStatus(others));
+  public void show(StatusReport service) {
+    view = service;
   }
 
   /**
@@ -266,18 +265,18 @@ public final class HttpServer implements AutoCloseable {
     if (!List.of("GET", "HEAD").contains(call.method())) {
       return Answer.text(405, "only GET and HEAD are supported").with("Allow", "GET, HEAD");
     }
-    View shown = view;
+    StatusReport service = view;
     return switch (call.path()) {
       case "/" -> HTML;
       // Liveness must not depend on other servers: without a quorum, restarting this server would
       // only make things worse.
       case ALIVE -> Answer.text(200, "alive");
-      default -> shown == null ? Answer.text(503, "starting: " + start) : page(call.path(), shown);
+      default ->
+          service == null ? Answer.text(503, "starting: " + start) : page(call.path(), service);
     };
   }
 
-  private Answer page(String path, View shown) {
-    StatusReport service = shown.service();
+  private Answer page(String path, StatusReport service) {
     ServerStatus status = service.now();
     return switch (path) {
       case READY ->
@@ -285,14 +284,14 @@ public final class HttpServer implements AutoCloseable {
               ? Answer.text(503, "starting: opening the ports for clients")
               : Answer.text(status.getReady() ? 200 : 503, status.getReadiness());
       case "/status" -> Answer.json(StatusJson.of(status).toString());
-      case "/cluster" -> Answer.json(shown.cluster().ask(status, service.raft().endpoints()));
+      case "/cluster" -> Answer.json(cluster.ask(status, service.raft().endpoints()));
       default ->
           new Answer(200, Metrics.TEXT_TYPE, Metrics.text(service.metrics()).getBytes(UTF_8));
     };
   }
 
   private static String resource(String name) {
-    try (InputStream in = HttpServer.class.getResourceAsStream(name)) {
+    try (InputStream in = HttpServer.class.getResourceAsStream("page/" + name)) {
       return new String(requireNonNull(in, name).readAllBytes(), UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -9,8 +9,6 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.TransactionResult;
 import io.ratiskv.internal.OperatorCalls;
-import io.ratiskv.service.monitor.Answer;
-import io.ratiskv.service.monitor.HttpCall;
 import io.ratiskv.service.security.Action;
 import java.time.Duration;
 import java.util.Arrays;

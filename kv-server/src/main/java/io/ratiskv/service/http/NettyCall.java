@@ -1,7 +1,5 @@
 package io.ratiskv.service.http;
 
-import io.ratiskv.service.monitor.Answer;
-import io.ratiskv.service.monitor.HttpCall;
 import io.ratiskv.service.security.Action;
 import io.ratiskv.service.security.Principal;
 import java.util.List;

@@ -22,7 +22,7 @@ public final class OtherMembers {
       new ConcurrentHashMap<>();
 
   /**
-   * Creates an instance for one server.
+   * Creates an instance with no request in flight.
    *
    * @param ask returns the status of the server at an endpoint, or throws within a few seconds
    */

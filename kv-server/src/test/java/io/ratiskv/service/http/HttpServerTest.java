@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ratiskv.service.monitor.Answer;
-import io.ratiskv.service.monitor.HttpCall;
 import io.ratiskv.service.security.Principal;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.service.security.SecurityConfig;

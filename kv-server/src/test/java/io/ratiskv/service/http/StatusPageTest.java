@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.ratiskv.protocol.v1.ServerStatus;
-import io.ratiskv.service.monitor.Answer;
 import io.ratiskv.service.monitor.Json;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.ratiskv.service.monitor;
+package io.ratiskv.service.http;
 
 import io.ratiskv.service.security.Action;
 import io.ratiskv.service.security.Principal;

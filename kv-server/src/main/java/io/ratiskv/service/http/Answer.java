@@ -1,4 +1,4 @@
-package io.ratiskv.service.monitor;
+package io.ratiskv.service.http;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
