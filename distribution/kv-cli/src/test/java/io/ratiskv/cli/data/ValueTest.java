@@ -67,7 +67,7 @@ class ValueTest {
       throws Exception {
     assumeThat(Path.of("/dev/stdin")).exists();
     Path empty = Files.createFile(directory.resolve("empty"));
-    assertThat(errors("\"$@\" -v < '%s'".formatted(empty))).contains("127.0.0.1:1");
+    assertThat(errors("\"$@\" -v < '%s'".formatted(empty))).contains("put: timed out");
     assertThat(errors("\"$@\" -- - < '%s'".formatted(empty))).contains("omit VALUE");
     assertThat(errors("\"$@\" -v < /dev/null")).contains("may be the value or the option");
   }
