@@ -2,12 +2,15 @@ package io.ratiskv.client;
 
 import static io.ratiskv.client.Harness.result;
 import static io.ratiskv.client.Messages.applied;
+import static io.ratiskv.client.Messages.found;
 import static io.ratiskv.client.Messages.refused;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.client.internal.engine.ReadOrder;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.Code;
+import io.ratiskv.protocol.v1.Read;
 import io.ratiskv.protocol.v1.ServerMessage;
 import java.util.ArrayList;
 import java.util.List;
@@ -81,6 +84,27 @@ class LargeBatchRetryTest {
     stream.reply(applied(take(3), 12));
 
     assertThat(puts).map(put -> result(put).version()).containsExactly(10L, 11L, 12L);
+  }
+
+  /** The HTTP port reads in this order, and so in effect does a get beside blocking puts. */
+  @Test
+  void aBatchThatIsHeldBackDelaysOnlyTheReadsThatMustSeeIt() {
+    CompletableFuture<GetResult> ordered = client.get("k");
+    CompletableFuture<GetResult> independent =
+        client.withReadOrder(ReadOrder.AFTER_ABANDONED_WRITES).get("other");
+
+    Read read = stream.takeRead();
+    assertThat(read.getAfterSequence()).isZero();
+    stream.reply(found(read, 0, List.of("old")));
+    assertThat(result(independent).valueAsString()).isEqualTo("old");
+    stream.assertNothingSent();
+
+    stream.reply(applied(first, 10));
+    take(2);
+    read = stream.takeRead();
+    assertThat(read.getAfterSequence()).isEqualTo(2);
+    stream.reply(found(read, 0, List.of("new")));
+    assertThat(result(ordered).valueAsString()).isEqualTo("new");
   }
 
   @Test

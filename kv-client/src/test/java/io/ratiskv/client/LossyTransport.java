@@ -28,6 +28,9 @@ import java.util.function.Supplier;
  * one thread.
  */
 final class LossyTransport implements Transport {
+  /** The leader often lacks the memory for a request of this size. */
+  static final int LARGE_BYTES = 400_000;
+
   private static final int SERVERS = 3;
 
   private final ServedState state;
@@ -149,6 +152,12 @@ final class LossyTransport implements Transport {
         return List.of(
             ServerMessage.newBuilder()
                 .setRefusal(Messages.refusal(message, Code.NOT_LEADER).setLeader(now))
+                .build());
+      }
+      if (!calm && message.getSerializedSize() >= LARGE_BYTES && roll(2) == 0) {
+        return List.of(
+            ServerMessage.newBuilder()
+                .setRefusal(Messages.refusal(message, Code.OVERLOADED).setActual(2).setLimit(1))
                 .build());
       }
       if (!calm && roll(20) == 0) {

@@ -186,6 +186,7 @@ class RandomFaultsTest {
       AsyncKvClient hasty = client.withTimeout(Duration.ofMillis(3));
       for (int i = 0; i < calls; i++) {
         String text = "<" + i + ">";
+        maybePutLargeValue(client, random);
         Token token = new Token(text, hasty.append("k", text));
         tokens.add(token);
         AsyncKvClient by = withOtherClient && random.nextInt(3) == 0 ? other : client;
@@ -291,6 +292,7 @@ class RandomFaultsTest {
         AsyncKvClient client = client(transport, timeout)) {
       for (int i = 0; i < calls; i++) {
         String text = "<" + i + ">";
+        maybePutLargeValue(client, random);
         tokens.add(new Token(text, client.append("k", text)));
         if (random.nextInt(4) == 0) {
           reads.add(new PendingGet(i + 1, client.get("k")));
@@ -318,6 +320,13 @@ class RandomFaultsTest {
         seed, failed, calls, state.duplicates());
     if (timeout.toSeconds() > 10) {
       assertThat(failed).isZero();
+    }
+  }
+
+  /** The rejections of large batches make the client hold later ones back. */
+  private static void maybePutLargeValue(AsyncKvClient client, Random random) {
+    if (random.nextInt(20) == 0) {
+      var unused = client.put("large", new byte[LossyTransport.LARGE_BYTES]);
     }
   }
 

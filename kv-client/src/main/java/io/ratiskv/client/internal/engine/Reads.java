@@ -131,13 +131,13 @@ final class Reads {
 
   /** Sends the reads that are due. Must be called after {@link Writes#pump}. */
   void pump(Connection to, long now) {
-    while (!backoff.isOn(now) && isDue(to, now) && (writes == null || writes.areAllSent(to))) {
+    while (!backoff.isOn(now) && isDue(to, now)) {
       boolean followsContended = inFlight.containsKey(lastContendedId);
       if (!followsContended && inFlight.containsKey(lastWaitingId)) {
         // If the next request waited too, a busy client would never overtake writes again.
         return;
       }
-      long firstUnsent = writes == null ? Long.MAX_VALUE : writes.queue.firstTicket();
+      long firstUnsent = writes == null ? Long.MAX_VALUE : writes.firstUnsentTicket(to);
       List<PendingRead> reads = queue.take(read -> read.afterTicket() < firstUnsent, now);
       if (reads.isEmpty()) {
         return;
