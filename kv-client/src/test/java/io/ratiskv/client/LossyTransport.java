@@ -28,8 +28,8 @@ import java.util.function.Supplier;
  * one thread.
  */
 final class LossyTransport implements Transport {
-  /** The leader often lacks the memory for a request of this size. */
-  static final int LARGE_BYTES = 400_000;
+  /** The leader usually lacks the memory for a request of this size. */
+  static final int LARGE_BYTES = 600_000;
 
   private static final int SERVERS = 3;
 
@@ -154,7 +154,7 @@ final class LossyTransport implements Transport {
                 .setRefusal(Messages.refusal(message, Code.NOT_LEADER).setLeader(now))
                 .build());
       }
-      if (!calm && message.getSerializedSize() >= LARGE_BYTES && roll(2) == 0) {
+      if (!calm && message.getSerializedSize() >= LARGE_BYTES && roll(6) != 0) {
         return List.of(
             ServerMessage.newBuilder()
                 .setRefusal(Messages.refusal(message, Code.OVERLOADED).setActual(2).setLimit(1))
