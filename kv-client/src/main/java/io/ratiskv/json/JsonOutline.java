@@ -15,7 +15,7 @@ final class JsonOutline {
 
   private int stringEnd;
 
-  /** The position up to which {@link #skipCommonText} has nothing to skip. */
+  /** The end of the last stretch that both texts have in common. No byte is compared twice. */
   private int compared;
 
   private JsonOutline(byte[] json) {
@@ -76,8 +76,10 @@ final class JsonOutline {
       return;
     }
     int start = position;
-    int common = commonLength(other);
-    if (leavesArray(start + common)) {
+    if (start >= compared) {
+      compared = start + commonLength(other);
+    }
+    if (leavesArray(compared)) {
       other.skip(position - 1 - start);
       boolean unused = other.leavesArray(other.json.length);
     } else {

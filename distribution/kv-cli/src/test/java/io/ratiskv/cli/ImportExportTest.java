@@ -106,8 +106,8 @@ class ImportExportTest {
         "sep=;\na;1,5;;\nb;;;",
         "sep=;;\r\na;1,5;\r\nb;;\r\n",
         "\"sep=;\",, \na;1,5\nb;",
-        "\uFEFFa;1,5\r\n\uFEFF\"b\";\r\n",
-        "\uFEFF{\"key\":\"a\",\"value\":\"1,5\"}\n\uFEFF{\"key\":\"b\",\"value\":\"\"}",
+        "\uFEFF\"a\";1,5\r\n\"b\";\r\n",
+        "\uFEFF{\"key\":\"a\",\"value\":\"1,5\"}\n{\"key\":\"b\",\"value\":\"\"}",
         "a\t1,5\nb\t\n",
         "value\tkey\n1,5\ta\n\tb\n",
         "{\"key\":\"a\",\"version\":3,\"value\":\"1,5\"}\n\n{\"keyBase64\":\"Yg==\",\"value\":\"\"}",
@@ -178,7 +178,7 @@ class ImportExportTest {
     assertThat(contents()).isEqualTo("a=\"PAID\" b=\" c=\"");
     deleteAll();
     kv(
-        "\"\t\"Hi,\" he said\n\uFEFF\uD83D\uDC00\t\uD83D\uDC00\n".getBytes(UTF_8),
+        "\"\t\"Hi,\" he said\n\uD83D\uDC00\t\uD83D\uDC00\n".getBytes(UTF_8),
         "import",
         "--no-quoting",
         "-");
@@ -219,16 +219,38 @@ class ImportExportTest {
     assertThat(contents()).isEqualTo("de=Germany");
   }
 
-  @Test
-  void aQuoteInsideAnUnquotedCellDoesNotHideALaterByteOrderMark() {
-    importText("a,3.5\" disk\n\uFEFFb,\"\"\"\n\uFEFF2\"\n\uFEFFc,3\n");
-    assertThat(contents()).isEqualTo("a=3.5\" disk b=\"\n\uFEFF2 c=3");
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "a,1\n\uFEFFb,2\n",
+        "a\t1\r\n\uFEFFb\t2\r\n",
+        "a,1\n\uFEFF\"b,\",2\n",
+        "a,1\n\"\uFEFFb\",2\n",
+        "a,1\n\uFEFF",
+        "key,value\n\uFEFFkey,value\n",
+        "value,key\n\uFEFF1,a\n",
+        "value,key\n1,\uFEFFa\n",
+        "{\"key\":\"a\",\"value\":\"1\"}\n\uFEFF{\"key\":\"b\",\"value\":\"2\"}\n"
+      })
+  void aByteOrderMarkAtTheStartOfALaterRowOrOfACsvKeyIsRejected(String file) {
+    Run run = kv(("\uFEFF" + file).getBytes(UTF_8), "import", "--force", "-");
+    assertThat(run.exitCode()).isEqualTo(2);
+    assertThat(run.err()).contains("line 2: there is a byte order mark", "Remove it");
+    assertThat(contents()).isEmpty();
   }
 
   @Test
-  void aByteOrderMarkInsideAQuotedCellIsKept() {
-    importText("a,\"1\n\uFEFF2\"\n");
-    assertThat(contents()).isEqualTo("a=1\n\uFEFF2");
+  void aByteOrderMarkInAValueOrInAnExportedKeyIsKept() {
+    importText("a,\"1\n\uFEFF2\"\nb,\uFEFF3\n");
+    importText("value,key\n\"\uFEFF4\",c\n");
+    client.put("\uFEFFd", "\uFEFF<\u2028");
+    String all = "a=1\n\uFEFF2 b=\uFEFF3 c=\uFEFF4 \uFEFFd=\uFEFF<\u2028";
+    assertThat(contents()).isEqualTo(all);
+
+    byte[] export = kv(new byte[0], "export").bytes();
+    deleteAll();
+    kv(export, "import", "-");
+    assertThat(contents()).isEqualTo(all);
   }
 
   static List<Arguments> lossyFiles() {

@@ -224,6 +224,8 @@ class UndoTest {
             "the type is delete",
             second.replaceFirst("\"epoch\":\"\\d+", "\"epoch\":\"7"),
             "the epoch is 7",
+            "\uFEFF" + second,
+            "byte order mark",
             "{\"key\":\"a\",\"value\":\"1\"}",
             "kv history --json")
         .forEach(

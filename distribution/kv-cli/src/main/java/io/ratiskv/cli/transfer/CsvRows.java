@@ -65,7 +65,8 @@ record CsvRows(
     boolean followsBlankRow = false;
     QuoteCheck quotes = new QuoteCheck(delimiter);
     boolean checksQuotes = hasQuoting == null && (delimiter == '\t' || delimiter == '=');
-    try (CsvReader<CsvRecord> reader = open(checksQuotes ? quotes : FieldModifiers.NOP)) {
+    FieldModifier marks = new MarkCheck(header);
+    try (CsvReader<CsvRecord> reader = open(checksQuotes ? marks.andThen(quotes) : marks)) {
       for (CsvRecord row : reader) {
         long line = row.getStartingLineNumber();
         nextLine = line + lineCount(row);
@@ -87,6 +88,9 @@ record CsvRows(
       quotes.finish();
       header.finish();
     } catch (CsvParseException e) {
+      if (e.getCause() instanceof BadFileException mark) {
+        throw mark;
+      }
       throw new BadFileException(
           nextLine,
           isQuoting()
@@ -94,6 +98,21 @@ record CsvRows(
                   + " Inside a quoted cell, a quote must be doubled"
                   + QUOTES_AS_DATA
               : "the row is larger than the largest value (1 MiB)");
+    }
+  }
+
+  /**
+   * Rejects a byte order mark at the start of a row or a key. It checks cells as they are parsed,
+   * because a mark before a quote can make the rest of the row invalid.
+   */
+  private record MarkCheck(CsvHeader header) implements FieldModifier {
+    @Override
+    public String modify(long line, int column, boolean isQuoted, String cell) {
+      boolean startsRow = column == 0 && !isQuoted;
+      if (cell.startsWith("\uFEFF") && (startsRow || column == header.keyColumn())) {
+        throw new BadFileException(line, ImportFile.LATER_MARK);
+      }
+      return cell;
     }
   }
 
@@ -154,7 +173,7 @@ record CsvRows(
 
   private CsvReader<CsvRecord> open(FieldModifier observer) throws IOException {
     Matcher declaration = CsvDelimiter.DECLARATION.matcher(file.start());
-    Reader text = file.open(isQuoting() ? delimiter : null);
+    Reader text = file.open();
     // Skip the sep= line but not its line break, so that line numbers stay correct.
     long unused = text.skip(declaration.lookingAt() ? declaration.end() : 0);
     return CsvReader.builder()

@@ -22,6 +22,11 @@ import org.jspecify.annotations.Nullable;
  * @param charset the encoding of the file's byte order mark, or else the given one, or else UTF-8
  */
 public record ImportFile(Path path, Charset charset) {
+  /** The cause and the remedy for a byte order mark where an entry should start. */
+  static final String LATER_MARK =
+      "there is a byte order mark (U+FEFF), which usually comes from concatenating files. Remove"
+          + " it, or save the files as UTF-8 without a mark before you concatenate them";
+
   private static final String NOT_TEXT =
       "If it is not text, decompress it, save a workbook as CSV, or convert a backup with"
           + " 'kv export --backup'";
@@ -68,8 +73,12 @@ public record ImportFile(Path path, Charset charset) {
    * or be UTF-8. A read throws a {@link CharacterCodingException} for malformed bytes.
    */
   public static Reader openOnce(InputStream in) throws IOException {
+    return decode(in, UTF_8);
+  }
+
+  private static Reader decode(InputStream in, Charset unmarked) throws IOException {
     BOMInputStream bytes = withoutMark(in);
-    return new JoinedText(new InputStreamReader(bytes, charset(bytes, UTF_8).newDecoder()), null);
+    return new InputStreamReader(bytes, charset(bytes, unmarked).newDecoder());
   }
 
   private static BOMInputStream withoutMark(InputStream in) throws IOException {
@@ -88,14 +97,14 @@ public record ImportFile(Path path, Charset charset) {
     return bytes.hasBOM() ? Charset.forName(bytes.getBOMCharsetName()) : unmarked;
   }
 
-  /** Opens the text without its byte order marks; see {@link JoinedText}. */
-  Reader open(@Nullable Character delimiter) throws IOException {
-    return new JoinedText(Files.newBufferedReader(path, charset), delimiter);
+  /** Opens the text after its byte order mark. Later marks are part of the text. */
+  Reader open() throws IOException {
+    return decode(Files.newInputStream(path), charset);
   }
 
   /** Returns the first characters, at most a few thousand. */
   String start() throws IOException {
-    try (Reader reader = open(null)) {
+    try (Reader reader = open()) {
       CharBuffer start = CharBuffer.allocate(4_096);
       int unused = reader.read(start);
       return start.flip().toString();

@@ -65,7 +65,7 @@ public final class JsonRows {
 
   /** Passes each entry to the consumer, in the order of the file. */
   static void read(ImportFile file, Consumer<Row> rows, Warnings warnings) throws IOException {
-    read(file.open(null), rows, warnings, JsonRows::readTopLevel);
+    read(file.open(), rows, warnings, JsonRows::readTopLevel);
   }
 
   /** Passes each object of a file to the consumer. The objects may have only the known fields. */
@@ -112,6 +112,8 @@ public final class JsonRows {
           "the file ends in the middle of a JSON value; it is truncated, or its export has failed. Export it again";
     } else if (e instanceof StreamConstraintsException) {
       cause = "a JSON value is too large; the limit for values is 1 MiB";
+    } else if (String.valueOf(e.getOriginalMessage()).contains("(code 65279 / 0xfeff)")) {
+      cause = ImportFile.LATER_MARK;
     } else {
       cause = "invalid JSON at column " + at.getColumnNr();
     }

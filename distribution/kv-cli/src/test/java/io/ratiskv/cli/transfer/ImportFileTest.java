@@ -28,7 +28,7 @@ class ImportFileTest {
   @TempDir Path directory;
 
   private String read(byte[] bytes, @Nullable Charset given) throws IOException {
-    return text(ImportFile.of(Files.write(directory.resolve("file"), bytes), given).open(','));
+    return text(ImportFile.of(Files.write(directory.resolve("file"), bytes), given).open());
   }
 
   private static String readOnce(byte[] bytes) throws IOException {
@@ -56,10 +56,10 @@ class ImportFileTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"UTF-8", "UTF-16LE"})
-  void theMarksOfConcatenatedFilesAreNotPartOfTheText(Charset charset) throws IOException {
+  void onlyTheFirstMarkIsDropped(Charset charset) throws IOException {
     byte[] bytes = (MARK + ROW + MARK + ROW).getBytes(charset);
-    assertThat(read(bytes, null)).isEqualTo(ROW + ROW);
-    assertThat(readOnce(bytes)).isEqualTo(ROW + ROW);
+    assertThat(read(bytes, null)).isEqualTo(ROW + MARK + ROW);
+    assertThat(readOnce(bytes)).isEqualTo(ROW + MARK + ROW);
   }
 
   @ParameterizedTest
