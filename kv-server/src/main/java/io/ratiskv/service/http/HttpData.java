@@ -1,6 +1,5 @@
 package io.ratiskv.service.http;
 
-
 /** Handles the requests of the data API, under {@code /kv/}. */
 @FunctionalInterface
 public interface HttpData {

@@ -1,6 +1,5 @@
 package io.ratiskv.cli.data;
 
-
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.JsonLines;
 import io.ratiskv.client.Entry;
