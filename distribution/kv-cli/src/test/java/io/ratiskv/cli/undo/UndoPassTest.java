@@ -313,7 +313,7 @@ class UndoPassTest {
 
     Run rejected = damage.undo();
     assertThat(rejected.exitCode()).isEqualTo(2);
-    assertThat(rejected.err()).contains("line 4: the text has a NUL", "Save the output");
+    assertThat(rejected.err()).contains("line 4: invalid JSON", "Nothing was changed");
     assertThat(damage.contents()).isEmpty();
 
     damage.lines.remove(3);
