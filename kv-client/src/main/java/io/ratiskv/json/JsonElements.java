@@ -22,6 +22,13 @@ final class JsonElements {
 
   private JsonElements() {}
 
+  /** Returns whether an array has the form in which Jackson pairs a type ID with a value. */
+  static boolean isTypeWrapper(List<?> array) {
+    return array.size() == 2
+        && array.get(0) instanceof String
+        && (array.get(1) instanceof Map || array.get(1) instanceof List);
+  }
+
   /**
    * Pairs each element with an equal one of the second array, and equal elements in their order.
    *

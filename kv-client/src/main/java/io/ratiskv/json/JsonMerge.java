@@ -1,5 +1,6 @@
 package io.ratiskv.json;
 
+import static io.ratiskv.json.JsonElements.isTypeWrapper;
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.toSet;
 
@@ -31,7 +32,11 @@ final class JsonMerge {
   private static final String PROBE = "\0probe ";
 
   /** The properties that an object of the known tree lacks, in their stored form and order. */
-  private record Unknown(Class<?> owner, Map<Object, @Nullable Object> values) {}
+  private record Unknown(Class<?> owner, Map<Object, @Nullable Object> values) {
+    Property any() {
+      return new Property(owner, "" + values.keySet().iterator().next());
+    }
+  }
 
   /** The classes of some objects of a tree, and the unknown properties of that tree. */
   private record Inspection(IdentityHashMap<Object, Class<?>> classes, List<Property> unknown) {}
@@ -48,12 +53,9 @@ final class JsonMerge {
       new IdentityHashMap<>();
 
   /** The objects with unknown properties that have no successor in the update yet. */
-  private final IdentityHashMap<Object, Unknown> inKnown = new IdentityHashMap<>();
+  private final IdentityHashMap<Map<?, ?>, Unknown> inKnown = new IdentityHashMap<>();
 
   private final IdentityHashMap<Map<?, ?>, Unknown> inUpdate = new IdentityHashMap<>();
-
-  /** The elements that the update removes from arrays that keep others and gain none. */
-  private final List<@Nullable Object> removedElements = new ArrayList<>();
 
   JsonMerge(JsonTrees trees, List<Property> unknown) {
     this.trees = trees;
@@ -73,8 +75,10 @@ final class JsonMerge {
     confirmCandidates(inspect(knownTree, candidates.keySet()));
     Object updateTree = trees.parse(update);
     follow(knownTree, updateTree);
-    rejectMoves(knownTree, updateTree);
-    rejectChangedMoves(knownTree, updateTree);
+    if (!inKnown.isEmpty()) {
+      rejectMoves(knownTree, updateTree);
+      rejectChangedMoves(knownTree, updateTree);
+    }
     if (inUpdate.isEmpty()) {
       return update;
     }
@@ -178,24 +182,23 @@ final class JsonMerge {
       if (property != null && remaining.contains(element)) {
         throw cannotKeep(property, "the update removes one of several equal elements of an array");
       }
-      if (!hasNewElement) {
-        removedElements.add(element);
+    }
+  }
+
+  /** Throws if a removed object with unknown properties may have changed in another place. */
+  private void rejectChangedMoves(@Nullable Object known, @Nullable Object update) {
+    List<Map<?, ?>> arrivals = JsonArrivals.of(inKnown.keySet(), known, update);
+    if (arrivals.isEmpty()) {
+      return;
+    }
+    Set<Class<?>> classes = new HashSet<>(inspect(update, arrivals).classes().values());
+    for (Unknown removed : inKnown.values()) {
+      if (classes.contains(removed.owner())) {
+        throw cannotKeep(
+            removed.any(),
+            "the update removes its object, and puts one of the same class in another place");
       }
     }
-  }
-
-  /** Throws if an element that an array has lost may have moved elsewhere, and changed there. */
-  private void rejectChangedMoves(@Nullable Object known, @Nullable Object update) {
-    Property property = anyUnknownIn(removedElements);
-    if (property != null && objectsIn(update) > objectsIn(known) - objectsIn(removedElements)) {
-      throw cannotKeep(
-          property, "the update removes its element of an array, and adds an object elsewhere");
-    }
-  }
-
-  private static int objectsIn(@Nullable Object tree) {
-    int own = tree instanceof Map ? 1 : 0;
-    return own + childrenOf(tree).stream().mapToInt(JsonMerge::objectsIn).sum();
   }
 
   /**
@@ -203,9 +206,6 @@ final class JsonMerge {
    * be another object that must not inherit them.
    */
   private void rejectMoves(@Nullable Object known, @Nullable Object update) {
-    if (inKnown.isEmpty()) {
-      return;
-    }
     Map<Object, Integer> newCopies = new HashMap<>();
     inKnown.keySet().forEach(removed -> newCopies.merge(removed, 1, Integer::sum));
     countCopies(known, -1, newCopies);
@@ -234,9 +234,9 @@ final class JsonMerge {
   }
 
   private @Nullable Property anyUnknownIn(@Nullable Object known) {
-    Unknown unknown = inKnown.get(known);
+    Unknown unknown = known instanceof Map<?, ?> object ? inKnown.get(object) : null;
     if (unknown != null) {
-      return new Property(unknown.owner(), "" + unknown.values().keySet().iterator().next());
+      return unknown.any();
     }
     for (Object child : childrenOf(known)) {
       Property property = anyUnknownIn(child);
@@ -245,13 +245,6 @@ final class JsonMerge {
       }
     }
     return null;
-  }
-
-  /** Returns whether an array has the form in which Jackson pairs a type ID with a value. */
-  private static boolean isTypeWrapper(List<?> array) {
-    return array.size() == 2
-        && array.get(0) instanceof String
-        && (array.get(1) instanceof Map || array.get(1) instanceof List);
   }
 
   private Inspection inspect(@Nullable Object tree, Collection<Map<?, ?>> objects) {

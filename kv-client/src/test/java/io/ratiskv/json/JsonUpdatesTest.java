@@ -75,6 +75,15 @@ class JsonUpdatesTest {
 
   record Cart(List<Line> open, List<Line> bought) {}
 
+  record Task(String id, String title, boolean done) {}
+
+  record Event(String id) {}
+
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  record Board(List<Task> todo, List<Task> recent, @Nullable Task current, List<Event> events) {}
+
+  record Tasks(Map<Integer, Task> open, Map<Integer, Task> closed) {}
+
   record Name(String text) {
     public String getInitial() {
       return text.substring(0, 1);
@@ -309,6 +318,55 @@ class JsonUpdatesTest {
         "{'open':[{'item':'tea','off':1},{'item':'rum'}],'bought':[]}",
         new Cart(List.of(new Line("rum")), List.of(new Line("paid tea"))),
         "off");
+  }
+
+  private static String task(String id, boolean done, String unknown) {
+    return "{'id':'%1$s','title':'do %1$s','done':%2$s%3$s}".formatted(id, done, unknown);
+  }
+
+  private static Task task(String id, boolean done) {
+    return new Task(id, "do " + id, done);
+  }
+
+  @Test
+  void aChangedObjectCannotMoveWhateverElseTheUpdateRemoves() {
+    String noted = task("a", false, ",'note':1");
+    String other = task("c", true, "");
+    String board = "{'todo':[%s],'recent':[%s],'current':%s,'events':[]}";
+    List<Task> moved = List.of(task("a", true));
+    for (List<Task> rest : List.of(List.<Task>of(), List.of(task("b", false)))) {
+      String todo = rest.isEmpty() ? noted : noted + "," + task("b", false, "");
+      Board inList = new Board(rest, moved, null, List.of());
+      Board inField = new Board(rest, List.of(), task("a", true), List.of());
+      assertRejected(Board.class, board.formatted(todo, other, null), inList, "note");
+      assertRejected(Board.class, board.formatted(todo, "", other), inList, "note");
+      assertRejected(Board.class, board.formatted(todo, "", null), inField, "note");
+      assertRejected(Board.class, board.formatted(todo, "", other), inField, "note");
+    }
+    Board finished = new Board(List.of(), moved, null, List.of());
+    assertRejected(Board.class, board.formatted("", "", noted), finished, "note");
+    Tasks closed = new Tasks(Map.of(), Map.of(1, task("a", true)));
+    assertRejected(Tasks.class, "{'open':{'1':%s},'closed':{}}".formatted(noted), closed, "note");
+  }
+
+  @Test
+  void anUpdateThatRemovesAnObjectMayAddAnotherClassAndChangeOtherObjects() {
+    String board = "{'todo':[%s],'recent':[],'current':%s,'events':[%s]}";
+    assertUpdate(
+        Board.class,
+        board.formatted(task("a", true, ",'note':1"), task("c", false, ",'note':2"), ""),
+        new Board(List.of(), List.of(), task("c", true), List.of(new Event("a"))),
+        board.formatted("", task("c", true, ",'note':2"), "{'id':'a'}"));
+  }
+
+  @Test
+  void aMapMayReplaceAnEntryThatHasUnknownProperties() {
+    String tasks = "{'open':{'%d':%s},'closed':{}}";
+    assertUpdate(
+        Tasks.class,
+        tasks.formatted(1, task("a", false, ",'note':1")),
+        new Tasks(Map.of(2, task("b", false)), Map.of()),
+        tasks.formatted(2, task("b", false, "")));
   }
 
   @Test
