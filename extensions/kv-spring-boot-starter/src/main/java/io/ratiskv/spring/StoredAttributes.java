@@ -61,7 +61,9 @@ final class StoredAttributes {
               .anyMatch(each -> !each.getValue().hasSameLayout(after.get(each.getKey())));
       unchanged.forEach(
           (i, value) -> {
-            if (sharing.contains(i) ? isLossy : differing.containsKey(i)) {
+            // Even an attribute with equal bytes may be shared through a field that is unknown
+            // here.
+            if (isLossy || !sharing.contains(i)) {
               after.set(i, value);
             }
           });

@@ -183,6 +183,21 @@ class StoredAttributesTest {
     assertThat(now.<OrderV2>getAttribute("order").cart()).isSameAs(now.getAttribute("cart"));
   }
 
+  record CheckoutV1(int step) implements Serializable {}
+
+  record CheckoutV2(int step, List<String> cart) implements Serializable {}
+
+  @Test
+  void unchangedAttributesKeepSharingAnObjectThroughAFieldThatAClassLacks() {
+    List<String> cart = new ArrayList<>();
+    byte[] stored = session(Map.of("cart", cart, "checkout", new CheckoutV2(1, cart)));
+
+    byte[] next = rewrite(rename(stored, "CheckoutV2", "CheckoutV1"), Set.of("cart", "checkout"));
+
+    MapSession now = (MapSession) OBJECTS.read(rename(next, "CheckoutV1", "CheckoutV2"));
+    assertThat(now.<CheckoutV2>getAttribute("checkout").cart()).isSameAs(now.getAttribute("cart"));
+  }
+
   @Test
   void aReferenceInPlaceOfOmittedFieldsStillPointsToItsObject() {
     List<Object> value = List.of("ben", "anna", new Deceptive());
