@@ -35,15 +35,15 @@ final class JsonElements {
    * @return the elements of the first array that have no partner
    */
   static List<@Nullable Object> matchUnchanged(
-      List<?> before, List<?> after, BiConsumer<@Nullable Object, @Nullable Object> pairs) {
-    Map<@Nullable Object, Deque<Integer>> places = placesOf(after);
+      List<?> first, List<?> second, BiConsumer<@Nullable Object, @Nullable Object> pairs) {
+    Map<@Nullable Object, Deque<Integer>> places = placesOf(second);
     List<@Nullable Object> missing = new ArrayList<>();
-    for (Object element : before) {
+    for (Object element : first) {
       Deque<Integer> equal = places.get(element);
       if (equal == null || equal.isEmpty()) {
         missing.add(element);
       } else {
-        pairs.accept(element, after.get(equal.remove()));
+        pairs.accept(element, second.get(equal.remove()));
       }
     }
     return missing;
