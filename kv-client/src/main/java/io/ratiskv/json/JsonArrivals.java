@@ -1,38 +1,59 @@
 package io.ratiskv.json;
 
+import static io.ratiskv.json.JsonElements.childrenOf;
 import static io.ratiskv.json.JsonElements.isTypeWrapper;
 
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the objects of an update that may be removed objects, changed and in another place. */
 final class JsonArrivals {
+  private final Set<Map<?, ?>> removed;
   private final Set<Object> removedNames = new HashSet<>();
   private final Set<Map.Entry<?, ?>> removedValues = new HashSet<>();
   private final List<Map<?, ?>> found = new ArrayList<>();
 
-  private JsonArrivals() {}
+  /** By object of the update that has lost a removed one with its name, the values of new names. */
+  private final IdentityHashMap<Map<?, ?>, List<@Nullable Object>> replacements =
+      new IdentityHashMap<>();
+
+  private JsonArrivals(Set<Map<?, ?>> removed) {
+    this.removed = removed;
+    for (Map<?, ?> object : removed) {
+      removedNames.addAll(object.keySet());
+      removedValues.addAll(object.entrySet());
+    }
+  }
 
   /**
    * Returns the objects of the update that share a name with a removed object, and are either new
-   * or have taken over its values. The new entries of a map that loses others do not count: they
-   * replace those.
+   * or have taken over its values. The new entries of a map that loses a removed object do not
+   * count: they replace it.
+   *
+   * @param removed objects of the known tree, compared by identity
+   * @param withoutMaps returns those of the update's objects that stand for a class with fields
    */
   static List<Map<?, ?>> of(
-      Collection<Map<?, ?>> removed, @Nullable Object known, @Nullable Object update) {
-    JsonArrivals arrivals = new JsonArrivals();
-    for (Map<?, ?> object : removed) {
-      arrivals.removedNames.addAll(object.keySet());
-      arrivals.removedValues.addAll(object.entrySet());
-    }
+      Set<Map<?, ?>> removed,
+      @Nullable Object known,
+      @Nullable Object update,
+      Function<Collection<Map<?, ?>>, Collection<Map<?, ?>>> withoutMaps) {
+    JsonArrivals arrivals = new JsonArrivals(removed);
     arrivals.search(known, update);
+    if (!arrivals.replacements.isEmpty()) {
+      for (Map<?, ?> owner : withoutMaps.apply(arrivals.replacements.keySet())) {
+        arrivals.search(null, arrivals.replacements.get(owner));
+      }
+    }
     return arrivals.found;
   }
 
@@ -55,13 +76,22 @@ final class JsonArrivals {
         && (before.isEmpty() || takesOverValues(before, after))) {
       found.add(after);
     }
-    boolean losesEntries = !after.keySet().containsAll(before.keySet());
+    boolean losesEntry =
+        before.entrySet().stream()
+            .anyMatch(entry -> !after.containsKey(entry.getKey()) && hasRemoved(entry.getValue()));
     after.forEach(
         (name, value) -> {
-          if (!losesEntries || before.containsKey(name)) {
+          if (losesEntry && !before.containsKey(name)) {
+            replacements.computeIfAbsent(after, same -> new ArrayList<>()).add(value);
+          } else {
             search(before.get(name), value);
           }
         });
+  }
+
+  private boolean hasRemoved(@Nullable Object known) {
+    return (known instanceof Map<?, ?> object && removed.contains(object))
+        || childrenOf(known).stream().anyMatch(this::hasRemoved);
   }
 
   /** Returns whether an object has gained as many removed values as it has kept of its own. */

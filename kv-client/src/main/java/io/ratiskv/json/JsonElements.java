@@ -2,6 +2,7 @@ package io.ratiskv.json;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -21,6 +22,13 @@ final class JsonElements {
   private record Leaf(String path, @Nullable Object value) {}
 
   private JsonElements() {}
+
+  /** Returns the values of an object or the elements of an array; nothing for a scalar. */
+  static Collection<?> childrenOf(@Nullable Object tree) {
+    return tree instanceof Map<?, ?> object
+        ? object.values()
+        : tree instanceof List<?> array ? array : List.of();
+  }
 
   /** Returns whether an array has the form in which Jackson pairs a type ID with a value. */
   static boolean isTypeWrapper(List<?> array) {

@@ -1,5 +1,6 @@
 package io.ratiskv.json;
 
+import static io.ratiskv.json.JsonElements.childrenOf;
 import static io.ratiskv.json.JsonElements.isTypeWrapper;
 import static java.util.Objects.requireNonNull;
 import static java.util.stream.Collectors.toSet;
@@ -39,7 +40,7 @@ final class JsonMerge {
   }
 
   /** The classes of some objects of a tree, and the unknown properties of that tree. */
-  private record Inspection(IdentityHashMap<Object, Class<?>> classes, List<Property> unknown) {}
+  private record Inspection(IdentityHashMap<Map<?, ?>, Class<?>> classes, List<Property> unknown) {}
 
   private final JsonTrees trees;
 
@@ -187,7 +188,8 @@ final class JsonMerge {
 
   /** Throws if a removed object with unknown properties may have changed in another place. */
   private void rejectChangedMoves(@Nullable Object known, @Nullable Object update) {
-    List<Map<?, ?>> arrivals = JsonArrivals.of(inKnown.keySet(), known, update);
+    List<Map<?, ?>> arrivals =
+        JsonArrivals.of(inKnown.keySet(), known, update, objects -> withoutMaps(update, objects));
     if (arrivals.isEmpty()) {
       return;
     }
@@ -199,6 +201,12 @@ final class JsonMerge {
             "the update removes its object, and puts one of the same class in another place");
       }
     }
+  }
+
+  /** A map reports no probe, and may reject it as a key. Then all objects count as maps. */
+  private Collection<Map<?, ?>> withoutMaps(@Nullable Object tree, Collection<Map<?, ?>> objects) {
+    Inspection inspection = JsonForms.attempt(each -> inspect(tree, each), objects);
+    return inspection == null ? List.of() : inspection.classes().keySet();
   }
 
   /**
@@ -225,12 +233,6 @@ final class JsonMerge {
       counts.computeIfPresent(tree, (object, count) -> count + sign);
     }
     childrenOf(tree).forEach(child -> countCopies(child, sign, counts));
-  }
-
-  private static Collection<?> childrenOf(@Nullable Object tree) {
-    return tree instanceof Map<?, ?> object
-        ? object.values()
-        : tree instanceof List<?> array ? array : List.of();
   }
 
   private @Nullable Property anyUnknownIn(@Nullable Object known) {

@@ -45,6 +45,8 @@ class JsonUpdatesTest {
 
   record Shelf(Map<Integer, Line> lines) {}
 
+  record Catalog(Map<String, Line> lines) {}
+
   @JsonInclude(JsonInclude.Include.NON_NULL)
   @JsonIgnoreProperties(value = "fax", ignoreUnknown = true)
   record Customer(@JsonAlias("mail") @Nullable String email, long credit) {}
@@ -83,6 +85,10 @@ class JsonUpdatesTest {
   record Board(List<Task> todo, List<Task> recent, @Nullable Task current, List<Event> events) {}
 
   record Tasks(Map<Integer, Task> open, Map<Integer, Task> closed) {}
+
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  record Desk(
+      List<Task> todo, @Nullable Task current, @Nullable Task last, @Nullable String idle) {}
 
   record Name(String text) {
     public String getInitial() {
@@ -350,6 +356,18 @@ class JsonUpdatesTest {
   }
 
   @Test
+  void omittedFieldsAndRemovedEntriesDoNotHideAMove() {
+    String noted = task("a", false, ",'note':1");
+    Task done = task("a", true);
+    Desk started = new Desk(List.of(), done, null, null);
+    assertRejected(Desk.class, "{'todo':[%s],'idle':'x'}".formatted(noted), started, "note");
+    Desk finished = new Desk(List.of(), null, done, null);
+    assertRejected(Desk.class, "{'todo':[],'current':%s}".formatted(noted), finished, "note");
+    String tasks = "{'open':{'1':%s},'closed':{'2':%s}}".formatted(noted, task("b", true, ""));
+    assertRejected(Tasks.class, tasks, new Tasks(Map.of(), Map.of(1, done)), "note");
+  }
+
+  @Test
   void anUpdateThatRemovesAnObjectMayAddAnotherClassAndChangeOtherObjects() {
     String board = "{'todo':[%s],'recent':[],'current':%s,'events':[%s]}";
     assertUpdate(
@@ -367,6 +385,11 @@ class JsonUpdatesTest {
         tasks.formatted(1, task("a", false, ",'note':1")),
         new Tasks(Map.of(2, task("b", false)), Map.of()),
         tasks.formatted(2, task("b", false, "")));
+    assertUpdate(
+        Catalog.class,
+        "{'lines':{'a':{'item':'tea','off':1}}}",
+        new Catalog(Map.of("b", new Line("rum"))),
+        "{'lines':{'b':{'item':'rum'}}}");
   }
 
   @Test
