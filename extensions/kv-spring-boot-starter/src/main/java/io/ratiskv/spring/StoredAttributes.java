@@ -1,5 +1,7 @@
 package io.ratiskv.spring;
 
+import static java.util.stream.Collectors.toSet;
+
 import java.io.IOException;
 import java.io.StreamCorruptedException;
 import java.util.Arrays;
@@ -55,9 +57,12 @@ final class StoredAttributes {
         return next;
       }
       Set<Integer> sharing = SerialNode.sharingObjects(after);
+      Set<SerialNode> sharedBefore =
+          SerialNode.sharingObjects(before).stream().map(before::get).collect(toSet());
       boolean isLossy =
           differing.entrySet().stream()
-              .filter(each -> sharing.contains(each.getKey()))
+              .filter(
+                  each -> sharing.contains(each.getKey()) || sharedBefore.contains(each.getValue()))
               .anyMatch(each -> !each.getValue().hasSameLayout(after.get(each.getKey())));
       unchanged.forEach(
           (i, value) -> {

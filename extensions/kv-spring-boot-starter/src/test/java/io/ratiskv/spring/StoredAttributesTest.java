@@ -187,12 +187,15 @@ class StoredAttributesTest {
 
   record CheckoutV2(int step, List<String> cart) implements Serializable {}
 
-  @Test
-  void unchangedAttributesKeepSharingAnObjectThroughAFieldThatAClassLacks() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void unchangedAttributesKeepSharingAnObjectThroughAFieldThatAClassLacks(boolean isInOrder) {
     List<String> cart = new ArrayList<>();
-    byte[] stored = session(Map.of("cart", cart, "checkout", new CheckoutV2(1, cart)));
+    OrderV1 order = new OrderV1(isInOrder ? cart : List.of(), Set.of());
+    Map<String, Object> all =
+        Map.of("cart", cart, "checkout", new CheckoutV2(1, cart), "order", order);
 
-    byte[] next = rewrite(rename(stored, "CheckoutV2", "CheckoutV1"), Set.of("cart", "checkout"));
+    byte[] next = rewrite(rename(session(all), "CheckoutV2", "CheckoutV1"), all.keySet());
 
     MapSession now = (MapSession) OBJECTS.read(rename(next, "CheckoutV1", "CheckoutV2"));
     assertThat(now.<CheckoutV2>getAttribute("checkout").cart()).isSameAs(now.getAttribute("cart"));
