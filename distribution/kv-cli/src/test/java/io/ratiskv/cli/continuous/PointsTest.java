@@ -306,7 +306,10 @@ class PointsTest {
         stored[at] = ((subset >> (at / 512)) & 1) == 0 ? stored[at] : 0;
       }
       Files.write(file, stored);
-      assertThat(cluster.exportError()).as("subset %d", subset).contains(file + " is corrupt");
+      assertThat(cluster.exportError())
+          .as("subset %d", subset)
+          .contains(file + " is corrupt")
+          .doesNotContain("is torn");
       Files.write(file, Arrays.copyOf(stored, end));
       assertThat(cluster.exportError()).as("subset %d", subset).contains("is torn", "--before 2");
     }
