@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.ratiskv.client.RefusedException.Code;
+import io.ratiskv.testing.Slow;
 import io.ratiskv.testing.TestSeed;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -120,6 +121,7 @@ class BoundedIncrementTest {
     assertThat(kv.get("booking").found()).isFalse();
   }
 
+  @Slow
   @Test
   void randomTransactionsHaveTheEffectOfAModel() {
     long seed = TestSeed.next();

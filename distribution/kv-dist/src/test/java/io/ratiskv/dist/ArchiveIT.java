@@ -2,6 +2,7 @@ package io.ratiskv.dist;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
@@ -47,6 +48,7 @@ class ArchiveIT {
         .isEqualToIgnoringNewLines("hello, world");
   }
 
+  @Slow
   @Test
   void theCommandAndTheShellIssueCertificatesAlthoughBouncyCastleIsNotOnTheUsualClassPath(
       @TempDir Path directory) throws Exception {

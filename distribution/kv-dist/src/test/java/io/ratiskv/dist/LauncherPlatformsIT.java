@@ -3,6 +3,7 @@ package io.ratiskv.dist;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.ratiskv.testing.Slow;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +30,7 @@ class LauncherPlatformsIT {
   }
 
   /** Only Git Bash is imitated: Java is the real one, and gets no argument of the user. */
+  @Slow
   @Test
   void inGitBashTheArgumentsReachTheCommandThroughVariables() throws Exception {
     String printed =
@@ -45,6 +47,7 @@ class LauncherPlatformsIT {
     assertThat(printed).contains("unknown command '/a \"*\" \\'", "/lib\n", "kv.cmd");
   }
 
+  @Slow
   @Test
   void aSystemThatHasOnlyInheritedTheOsTypeOfGitBashRunsTheCommandAsUsual() throws Exception {
     String printed =

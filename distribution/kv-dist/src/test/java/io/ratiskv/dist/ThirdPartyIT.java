@@ -2,6 +2,7 @@ package io.ratiskv.dist;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
@@ -74,6 +75,7 @@ class ThirdPartyIT {
     }
   }
 
+  @Slow
   @Test
   void aMissingLicenseOrAnUpgradedNativeLibraryFailsTheBuild(@TempDir Path directory)
       throws Exception {

@@ -16,6 +16,7 @@ import io.ratiskv.service.config.Deployment;
 import io.ratiskv.service.config.Member;
 import io.ratiskv.service.config.ServerConfig;
 import io.ratiskv.service.security.Security;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -138,6 +139,7 @@ class InitTest {
     assertThat(start).isNotDone();
   }
 
+  @Slow
   @Test
   void aMemberKeepsNoPermissionEvenAfterACrashBeforeItsRemoval() throws IOException {
     InitPermission.grant(directory);
