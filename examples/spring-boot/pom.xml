@@ -9,12 +9,12 @@
   <version>1.0-SNAPSHOT</version>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- The Maven repository in the unpacked archive. In a copy of this project, set your own repository. -->
     <ratis-kv.repository>${project.baseUri}../../repository</ratis-kv.repository>
     <ratis-kv.version>0.15.0-SNAPSHOT</ratis-kv.version>
-    <spring-boot.version>4.2.0</spring-boot.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
   </properties>
 
   <repositories>
@@ -63,7 +63,7 @@
     <dependency>
       <groupId>net.javacrumbs.shedlock</groupId>
       <artifactId>shedlock-spring</artifactId>
-      <version>7.6.0</version>
+      <version>7.12.0</version>
     </dependency>
   </dependencies>
 
@@ -72,7 +72,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.15.0</version>
+        <version>3.16.0</version>
         <configuration>
           <!-- Spring binds path variables by parameter name. -->
           <parameters>true</parameters>

@@ -18,8 +18,9 @@
 
   <properties>
     <module.name>io.ratiskv.spring</module.name>
-    <!-- This module and its tests use Spring Boot's library versions, as an application would. These three are repeated
+    <!-- This module and its tests use Spring Boot's library versions, as an application would. These four are repeated
          because the parent's versions take precedence over Spring Boot's BOM. -->
+    <junit.version>5.12.2</junit.version>
     <logback.version>1.5.34</logback.version>
     <micrometer.version>1.15.12</micrometer.version>
     <prometheus.version>1.3.10</prometheus.version>

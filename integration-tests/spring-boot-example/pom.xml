@@ -17,10 +17,6 @@
   <description>Compiles, checks and runs examples/spring-boot, whose own pom is standalone</description>
 
   <properties>
-    <!-- Repeated here because the parent's versions take precedence over Spring Boot's BOM. -->
-    <logback.version>1.6.6</logback.version>
-    <micrometer.version>1.18.0</micrometer.version>
-    <slf4j.version>2.0.20</slf4j.version>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
   </properties>

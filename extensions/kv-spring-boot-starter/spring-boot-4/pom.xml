@@ -17,10 +17,6 @@
   <description>An application of Spring Boot 4 that uses the starter</description>
 
   <properties>
-    <!-- Repeated here because the parent's versions take precedence over Spring Boot's BOM. -->
-    <logback.version>1.6.6</logback.version>
-    <micrometer.version>1.18.0</micrometer.version>
-    <slf4j.version>2.0.20</slf4j.version>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 
