@@ -41,7 +41,7 @@ shift
 goto word
 
 :run
-"%_kv_java%" "-Djdk.serialFilter=!*" -Dfile.encoding=UTF-8 -Djdk.console=java.base --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow %_kv_flags% %KV_JAVA_OPTS% -cp "%_kv_jars%" io.ratiskv.cli.WindowsMain
+"%_kv_java%" "-Djdk.serialFilter=!*" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow %_kv_flags% %KV_JAVA_OPTS% -cp "%_kv_jars%" io.ratiskv.cli.WindowsMain
 exit /b %errorlevel%
 
 :changed
@@ -53,5 +53,5 @@ echo kv: build it first, in the root of the checkout: .\mvnw.cmd package -DskipT
 exit /b 8
 
 :nojava
-echo kv: no java found: install a JDK, 17 or newer, or set JAVA_HOME 1>&2
+echo kv: no java found: install a JDK, 25 or newer, or set JAVA_HOME 1>&2
 exit /b 8

@@ -13,12 +13,9 @@ updates:
       - dependency-name: "org.apache.ratis:*"
       - dependency-name: "io.grpc:*"
       - dependency-name: "com.google.protobuf:*"
-      # Major versions are chosen by hand: JUnit's must match Ratis's test jars, and two of Spring Boot are supported.
+      # Major versions are chosen by hand: two each of Spring Boot, Jackson and JUnit are supported.
       - dependency-name: "*"
         update-types: ["version-update:semver-major"]
-      # These are the last versions that run on JDK 17 and Maven 3.8.
-      - dependency-name: "com.google.errorprone:*"
-      - dependency-name: "org.codehaus.mojo:flatten-maven-plugin"
 
   - package-ecosystem: github-actions
     directory: /

@@ -15,7 +15,7 @@ concurrency:
 
 jobs:
   gate:
-    name: Merge gate on JDK 17
+    name: Merge gate
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # The gate installs Debian's packages. Its tests mount file systems, create network namespaces and trace processes.
@@ -25,11 +25,10 @@ jobs:
     env:
       LANG: C.UTF-8
     steps:
-      - name: Install Git, a JDK and Maven
+      - name: Install Git
         run: |
           apt-get -qq update
-          DEBIAN_FRONTEND=noninteractive apt-get -qq -y --no-install-recommends install \
-            ca-certificates git maven openjdk-17-jdk-headless procps
+          DEBIAN_FRONTEND=noninteractive apt-get -qq -y --no-install-recommends install ca-certificates curl git procps unzip
           # The runner's user owns the checkout.
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
@@ -37,6 +36,13 @@ jobs:
           # The compatibility tests build the previous release from its commit.
           fetch-depth: 0
           persist-credentials: false
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "25"
+      # Debian's Maven is too old, and the gate's scripts need one on the PATH.
+      - name: Install the wrapper's Maven
+        run: ./mvnw -B --version | sed -n 's|^Maven home: \(.*\)|\1/bin|p' >> "$GITHUB_PATH"
       - uses: actions/cache@v4
         with:
           path: |
@@ -54,7 +60,7 @@ jobs:
           path: target/evidence.tar.gz
 
   fast:
-    name: Fast level on ${{ matrix.system }} with JDK 25
+    name: Fast level on ${{ matrix.system }}
     strategy:
       fail-fast: false
       matrix:
@@ -92,7 +98,7 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: "17"
+          java-version: "25"
           cache: maven
       - run: .\mvnw.cmd -B -ntp package -DskipTests
         shell: cmd

@@ -32,7 +32,7 @@ fi
 "$kv" --create-class-archive
 mvn -q -B -ntp -f "$here/pom.xml" dependency:build-classpath >&2
 class_path="$here/target/classes:$(< "$here/target/classpath"):$lib/*"
-"${jdk}javac" --release 17 -proc:none -d "$here/target/classes" -cp "$class_path" "$here"/src/main/java/io/ratiskv/ycsb/*.java
+"${jdk}javac" --release 25 -proc:none -d "$here/target/classes" -cp "$class_path" "$here"/src/main/java/io/ratiskv/ycsb/*.java
 
 # Prints three consecutive loopback addresses, from a port on, each with an optional prefix.
 addresses() {

@@ -17,6 +17,8 @@
   <description>Compiles, checks and runs examples/spring-boot, whose own pom is standalone</description>
 
   <properties>
+    <!-- Repeated here because the parent's version takes precedence over Spring Boot's BOM. -->
+    <logback.version>1.6.8</logback.version>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
   </properties>

@@ -17,6 +17,8 @@
   <description>An application of Spring Boot 4 that uses the starter</description>
 
   <properties>
+    <!-- Repeated here because the parent's version takes precedence over Spring Boot's BOM. -->
+    <logback.version>1.6.8</logback.version>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
 

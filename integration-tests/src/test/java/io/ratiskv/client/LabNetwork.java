@@ -199,7 +199,7 @@ public final class LabNetwork implements AutoCloseable {
 
   void after(long micros, Runnable task) {
     try {
-      var unused = thread.schedule(task, micros, TimeUnit.MICROSECONDS);
+      var _ = thread.schedule(task, micros, TimeUnit.MICROSECONDS);
     } catch (RejectedExecutionException e) {
       // The test is over.
     }

@@ -84,7 +84,7 @@ public final class AppendLoad implements AutoCloseable {
 
     private void append(Token token) {
       tokens.add(token);
-      var unused =
+      var _ =
           client
               .append(token.key, token.text)
               .whenComplete(

@@ -249,14 +249,6 @@ class ArchitectureTest {
           .because("on the module path, SLF4J may be invisible");
 
   @ArchTest
-  static final ArchRule theClientAndTheRecipesNeverWaitInsideAMonitor =
-      classes()
-          .that()
-          .resideInAnyPackage("io.ratiskv.client..", "io.ratiskv.internal", "io.ratiskv.recipes..")
-          .should(new NoWaitInMonitor())
-          .because("before Java 24, a virtual thread would keep its carrier, and could deadlock");
-
-  @ArchTest
   static final ArchRule theClientShowsNoTransport =
       classes()
           .that()

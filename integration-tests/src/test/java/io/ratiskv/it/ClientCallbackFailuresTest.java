@@ -129,7 +129,7 @@ class ClientCallbackFailuresTest extends CallbackFailures {
 
   private void watchListener() throws Exception {
     CompletableFuture<KvException> end = new CompletableFuture<>();
-    var unused =
+    var _ =
         kv.watch(
             range,
             new WatchListener() {
@@ -150,7 +150,7 @@ class ClientCallbackFailuresTest extends CallbackFailures {
   }
 
   private void watchEnded() {
-    var unused =
+    var _ =
         kv.watch(
             range,
             new WatchListener() {
@@ -172,7 +172,7 @@ class ClientCallbackFailuresTest extends CallbackFailures {
 
   private void mapListener() throws Exception {
     StateListener listener = new StateListener(this::fail);
-    var unused = KvMap.of(kv, prefix, Codec.strings(), Codec.strings()).watch(listener);
+    var _ = KvMap.of(kv, prefix, Codec.strings(), Codec.strings()).watch(listener);
     assertThat(result(listener.end)).cause().isSameAs(failure);
   }
 
@@ -223,7 +223,7 @@ class ClientCallbackFailuresTest extends CallbackFailures {
   private void keyDecoder() throws Exception {
     kv.put(key, "stored");
     StateListener listener = new StateListener(() -> {});
-    var unused = KvMap.of(kv, prefix, failingDecoder(), Codec.strings()).watch(listener);
+    var _ = KvMap.of(kv, prefix, failingDecoder(), Codec.strings()).watch(listener);
     Throwable thrown = result(listener.end).getCause();
     if (failure instanceof Error) {
       assertThat(thrown).isSameAs(failure);

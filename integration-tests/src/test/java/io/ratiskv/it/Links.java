@@ -243,7 +243,7 @@ public final class Links implements ServerInterceptor {
   }
 
   private void carry(RaftRpcRequestProto parties) {
-    var unused =
+    var _ =
         carry(parties.getReplyId().toStringUtf8(), parties.getRequestorId().toStringUtf8());
   }
 

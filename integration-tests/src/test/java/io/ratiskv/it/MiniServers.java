@@ -127,7 +127,7 @@ final class MiniServers {
     }
     SnapshotPolicy policy = Engines.snapshots(engine, snapshots);
     raft.setStateMachineRegistry(
-        unused ->
+        _ ->
             new KvStateMachine(
                 policy,
                 Engines.storage(engine),

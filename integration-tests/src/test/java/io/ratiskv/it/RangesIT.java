@@ -77,7 +77,7 @@ class RangesIT {
     Transaction countAll = new Transaction();
     for (int i = 0; i < PAIRS; i++) {
       String name = "scanned/%03d/".formatted(i);
-      var unused = kv.async().put(name + "large", "x".repeat(100_000));
+      var _ = kv.async().put(name + "large", "x".repeat(100_000));
       countAll.increment(name + "counter", 1);
     }
     assertThat(kv.commit(countAll).applied()).isTrue();

@@ -196,7 +196,7 @@ class ReadsBesideWritesIT {
   private void readsFollowTheirClientsAsynchronousPut(KvClient kv, KvClient other) {
     kv.put(KEY, "old");
     holdCommits();
-    var unused = kv.async().put(KEY, "new");
+    var _ = kv.async().put(KEY, "new");
     awaitPendingRequests(1);
     List<CompletableFuture<String>> own = startEachKindOfRead(kv);
     awaitPendingRequests(5);
@@ -211,7 +211,7 @@ class ReadsBesideWritesIT {
   private void aCountRunsBetweenTheAsynchronousWritesAroundIt(KvClient kv) {
     kv.delete(KEY);
     holdCommits();
-    var unused = kv.async().put(KEY, "brief");
+    var _ = kv.async().put(KEY, "brief");
     awaitPendingRequests(1);
     var count = kv.async().count(RANGE);
     awaitPendingRequests(2);
@@ -225,7 +225,7 @@ class ReadsBesideWritesIT {
 
   private static void aScanSeesABacklogOfAsynchronousPuts(KvClient kv) {
     for (int i = 1; i <= 2000; i++) {
-      var unused = kv.async().put(KEY, "put " + i);
+      var _ = kv.async().put(KEY, "put " + i);
     }
     assertThat(kv.scan(RANGE).map(Entry::valueAsString)).containsExactly("put 2000");
   }

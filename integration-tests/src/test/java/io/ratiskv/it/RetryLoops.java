@@ -80,7 +80,7 @@ final class RetryLoops {
   }
 
   private static Seen secondGet(ReadView view) {
-    var unused = view.get("other");
+    var _ = view.get("other");
     return new Seen(view.get(KEY));
   }
 

@@ -91,7 +91,7 @@ class WatchesIT {
         };
     try (KvClient kv = cluster.client()) {
       for (int i = 0; i < 300; i++) {
-        var unused = kv.async().put("sessions/" + i, new byte[20_000]);
+        var _ = kv.async().put("sessions/" + i, new byte[20_000]);
       }
       kv.put("sessions/300", new byte[20_000]);
       cluster.snapshot(leader);

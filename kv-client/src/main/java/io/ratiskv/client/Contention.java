@@ -134,7 +134,7 @@ final class Contention implements AutoCloseable {
   @Override
   public void close() {
     if (endsWithPause) {
-      var unused = calls.engine().runAt(System.nanoTime() + pauseNanos(), turn::release);
+      var _ = calls.engine().runAt(System.nanoTime() + pauseNanos(), turn::release);
     } else {
       turn.release();
     }

@@ -380,7 +380,7 @@ final class MapViews {
       if (!canRemove) {
         throw new IllegalStateException("remove() must follow a call of next()");
       }
-      boolean unused = store.deleteStored(lastKey);
+      var _ = store.deleteStored(lastKey);
       canRemove = false;
     }
   }

@@ -98,7 +98,7 @@ final class PlainWrites {
     /** Waits for a write that {@link #withholds}. Fails the attempt if its conditions may hold. */
     void await(KvFuture<?> response) {
       try {
-        var unused = response.await();
+        var _ = response.await();
       } catch (KvException e) {
         if (e.outcome() == Outcome.NOT_APPLIED) {
           throw e;
@@ -230,7 +230,7 @@ final class PlainWrites {
     for (Operation operation : operations) {
       keysOf(operation)
           .filter(key -> seen.keys().contains(key) || seen.scanOf(key) != null)
-          .forEach(key -> byKey.computeIfAbsent(key, unused -> new ArrayList<>()).add(operation));
+          .forEach(key -> byKey.computeIfAbsent(key, _ -> new ArrayList<>()).add(operation));
     }
     return byKey;
   }
@@ -299,7 +299,7 @@ final class PlainWrites {
 
   private static void add(
       Map<List<ByteString>, Overwrites> writes, List<ByteString> read, Overwrite write) {
-    writes.computeIfAbsent(read, unused -> new Overwrites()).add(write);
+    writes.computeIfAbsent(read, _ -> new Overwrites()).add(write);
   }
 
   /** Fails the attempt, and returns the exception to throw. */

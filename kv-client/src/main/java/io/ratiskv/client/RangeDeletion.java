@@ -42,7 +42,7 @@ final class RangeDeletion extends CompletableFuture<Long> {
     } finally {
       lock.unlock();
     }
-    var unused =
+    var _ =
         request.whenComplete(
             (part, failure) -> {
               if (failure != null) {

@@ -4,8 +4,7 @@ import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replaces {@code wait} and {@code notifyAll}, so that threads wait outside the monitor. Before
- * Java 24, a virtual thread that waits inside one keeps its carrier thread.
+ * Signals changes to threads that wait outside the monitor.
  *
  * <p>Guarded by the monitor of the state whose changes it signals.
  */

@@ -100,7 +100,7 @@ final class Jackson2Trees implements JsonTrees {
           }
         };
     try {
-      Object unused = reader.withHandler(handler).readValue(json);
+      var _ = reader.withHandler(handler).readValue(json);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -90,7 +90,7 @@ final class Jackson3Trees implements JsonTrees {
             return true;
           }
         };
-    Object unused = reader.withHandler(handler).readValue(json);
+    var _ = reader.withHandler(handler).readValue(json);
     return unknown;
   }
 

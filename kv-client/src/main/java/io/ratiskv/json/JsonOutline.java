@@ -81,7 +81,7 @@ final class JsonOutline {
     }
     if (leavesArray(compared)) {
       other.skip(position - 1 - start);
-      boolean unused = other.leavesArray(other.json.length);
+      var _ = other.leavesArray(other.json.length);
     } else {
       skip(start - position);
     }

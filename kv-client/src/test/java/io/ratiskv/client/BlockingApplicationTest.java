@@ -75,7 +75,7 @@ class BlockingApplicationTest {
         withBlockingAppender().timeout(Duration.ofMillis(200)).buildAsync()) {
       KeptLease lease = new KeptLease(client.calls(), Duration.ofHours(1), System::nanoTime);
       lease.opened(System.nanoTime());
-      var unused = CompletableFuture.runAsync(lease::closeSoon);
+      var _ = CompletableFuture.runAsync(lease::closeSoon);
 
       assertCallsTimeOutWhileLogging(client);
     }
@@ -154,7 +154,7 @@ class BlockingApplicationTest {
     replyOnTheTimerThread(client, server);
     for (int i = 0; i < 8; i++) {
       int number = i;
-      var unused = client.put("k", "later").thenRun(() -> order.add(number));
+      var _ = client.put("k", "later").thenRun(() -> order.add(number));
       replyOnTheTimerThread(client, server);
     }
     client.calls().engine().runAt(System.nanoTime(), () -> {}).get();
@@ -214,14 +214,14 @@ class BlockingApplicationTest {
           () -> {
             for (var wait : waits) {
               KvFuture<PutResult> put = client.put("k", "v");
-              var unused = put.thenRun(() -> heldLock.add(Thread.holdsLock(lock)));
+              var _ = put.thenRun(() -> heldLock.add(Thread.holdsLock(lock)));
               replyOnTheTimerThread(client, server);
               wait.accept(put);
             }
             returned.complete(null);
           };
       var engine = client.calls().engine();
-      var unused = engine.runAt(System.nanoTime(), () -> engine.execute(listener));
+      var _ = engine.runAt(System.nanoTime(), () -> engine.execute(listener));
 
       result(returned);
       assertThat(heldLock).containsExactly(true, true, true);
@@ -231,7 +231,7 @@ class BlockingApplicationTest {
   private static void replyOnTheTimerThread(
       AsyncKvClient client, ScriptedTransport.Session server) {
     var reply = Messages.applied(server.takeBatch(), 10);
-    var unused = client.calls().engine().runAt(System.nanoTime(), () -> server.reply(reply));
+    var _ = client.calls().engine().runAt(System.nanoTime(), () -> server.reply(reply));
   }
 
   @Test
@@ -254,7 +254,7 @@ class BlockingApplicationTest {
       subscribe.accept(client, () -> thread.complete(Thread.currentThread().getName()));
       var server = transport.acceptWatch();
       Runnable reply = () -> server.reply(WatchTest.changes(6, "a"));
-      var unused = client.calls().engine().runAt(System.nanoTime(), reply);
+      var _ = client.calls().engine().runAt(System.nanoTime(), reply);
 
       assertThat(result(thread)).isEqualTo("ratiskv-callback");
     }

@@ -137,7 +137,7 @@ class CallbackTest {
               .setValue(ByteString.copyFrom(new byte[1 << 20]))
               .build();
       for (int held = 0; held < 2; held++) {
-        var unused = client.get("k");
+        var _ = client.get("k");
         ReadReply.Builder reply = ReadReply.newBuilder().setId(stream.takeRead().getId());
         stream.reply(ServerMessage.newBuilder().setRead(reply.addResults(large)).build());
         assertThat(stream.unconsumed()).isEqualTo(held);

@@ -83,7 +83,7 @@ class DeadlineTest {
 
   @Test
   void aTimeoutMessageIncludesTheLastFailure() {
-    var unused = async.get("k");
+    var _ = async.get("k");
     transport.accept().reply(Messages.welcomeWithoutLeader());
     assertThat(failure(hasty.get("k"), DeadlineExceededException.class))
         .hasMessageContaining("knows no leader");
@@ -112,7 +112,7 @@ class DeadlineTest {
   @Test
   void aTimeoutMessageReportsTheLeadersRejectionInsteadOfALaterRedirect() {
     ServerMessage redirect = Messages.welcome("c", "n2", Messages.leader("n1", "h1:1"));
-    var unused = async.get("k");
+    var _ = async.get("k");
     transport.accept().reply(redirect);
     ScriptedTransport.Session leader = transport.accept();
     CompletableFuture<GetResult> late = lessHasty.get("k");

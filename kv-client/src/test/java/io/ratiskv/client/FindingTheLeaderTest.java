@@ -98,7 +98,7 @@ class FindingTheLeaderTest {
         Tuning.of(never, never, never, Duration.ofMillis(1), Duration.ofMillis(5));
     try (AsyncKvClient other = Harness.scripted(transport).tuning(withoutTicks).buildAsync()) {
       CompletableFuture<GetResult> get = other.get("k");
-      var unused = other.count(KeyRange.all());
+      var _ = other.count(KeyRange.all());
       transport.accept().disconnect();
       transport.accept().reply(Messages.welcomeWithoutLeader());
       transport.accept().reply(Messages.welcome("c", "n1", leader("n3", "h3:3")));

@@ -89,7 +89,7 @@ final class LossyTransport implements Transport {
       if (!thread.isShutdown()) {
         try {
           direction.add(arrival);
-          var unused =
+          var _ =
               thread.schedule(() -> direction.remove().run(), micros, TimeUnit.MICROSECONDS);
         } catch (java.util.concurrent.RejectedExecutionException e) {
           // The test has finished and closed the transport.

@@ -2,6 +2,7 @@ package io.ratiskv.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Comparator.comparing;
+import static java.util.Comparator.comparingDouble;
 import static java.util.Comparator.naturalOrder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -86,7 +87,7 @@ class OrderedCodecTest {
     check(Name.class, byName, names);
     check(
         Row.class,
-        comparing(Row::score).thenComparing(Row::name, byName).thenComparing(Row::id),
+        comparingDouble(Row::score).thenComparing(Row::name, byName).thenComparingLong(Row::id),
         () -> new Row(oneOf(-1, 1) * oneOf(0.0, 1.0, 1.5, 1.55, 15.0), names.get(), anyLong()));
   }
 

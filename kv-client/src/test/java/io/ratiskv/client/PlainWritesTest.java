@@ -173,7 +173,7 @@ class PlainWritesTest {
         tx -> {
           tx.get("stock");
           if (isAsync) {
-            var unused = kv.async().commit(sale);
+            var _ = kv.async().commit(sale);
           } else {
             kv.commit(sale);
           }
@@ -359,7 +359,7 @@ class PlainWritesTest {
       Function<Tx, GetResult> slip =
           tx -> {
             GetResult stock = tx.get("stock");
-            var unused = tx.outside(() -> busy.async().commit(sale));
+            var _ = tx.outside(() -> busy.async().commit(sale));
             tx.put("result", "");
             return stock;
           };

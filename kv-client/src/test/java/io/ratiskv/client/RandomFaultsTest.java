@@ -326,7 +326,7 @@ class RandomFaultsTest {
   /** The rejections of large batches make the client hold later ones back. */
   private static void maybePutLargeValue(AsyncKvClient client, Random random) {
     if (random.nextInt(20) == 0) {
-      var unused = client.put("large", new byte[LossyTransport.LARGE_BYTES]);
+      var _ = client.put("large", new byte[LossyTransport.LARGE_BYTES]);
     }
   }
 

@@ -51,7 +51,7 @@ class SharedThreadsTest {
   private static Thread timerOf(AsyncKvClient client) {
     return threadOf(
         task -> {
-          var unused = client.calls().engine().runAt(System.nanoTime(), task);
+          var _ = client.calls().engine().runAt(System.nanoTime(), task);
         });
   }
 
@@ -111,7 +111,7 @@ class SharedThreadsTest {
           gate.acquireUninterruptibly();
           task.run();
         };
-    var unused = open(builder().callbackExecutor(full)).get("k");
+    var _ = open(builder().callbackExecutor(full)).get("k");
     await().until(gate::hasQueuedThreads);
 
     for (int i = 0; i < CORES; i++) {

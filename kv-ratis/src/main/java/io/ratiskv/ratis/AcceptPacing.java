@@ -44,7 +44,7 @@ final class AcceptPacing extends ChannelInboundHandlerAdapter {
       port.setAutoRead(false);
       try {
         // A task without a delay could run before the loop polls its connections again.
-        var unused =
+        var _ =
             connection.eventLoop().schedule(() -> port.setAutoRead(true), 1, TimeUnit.MILLISECONDS);
       } catch (IllegalStateException | RejectedExecutionException e) {
         // The connection has no running event loop.

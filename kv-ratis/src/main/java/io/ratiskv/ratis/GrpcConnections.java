@@ -98,7 +98,7 @@ public final class GrpcConnections {
     public void channelRead(ChannelHandlerContext context, Object accepted) {
       Channel connection = (Channel) accepted;
       if (quota.tryAcquire()) {
-        var unused = connection.closeFuture().addListener(closed -> quota.release());
+        var _ = connection.closeFuture().addListener(closed -> quota.release());
         context.fireChannelRead(connection);
       } else {
         // An ordinary close needs an event loop, which the connection does not have yet.

@@ -285,7 +285,7 @@ public final class ServerWiring implements AutoCloseable {
   /** Any entry raises the level of an earlier release's data. This covers an idle cluster. */
   private void raiseFeatureLevel() {
     if (raft.isLeader() && raft.state().featureLevel() < FeatureLevel.NEWEST) {
-      var unused = committer.submitEmpty();
+      var _ = committer.submitEmpty();
     }
   }
 
@@ -328,7 +328,7 @@ public final class ServerWiring implements AutoCloseable {
    */
   Optional<String> transferLeadership() {
     // Log the current cluster time first: the next leader may have restarted since the last entry.
-    var unused = committer.submitEmpty();
+    var _ = committer.submitEmpty();
     watches.reportVersion();
     return leadershipTransfer.beforeStop();
   }

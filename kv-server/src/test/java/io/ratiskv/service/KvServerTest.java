@@ -143,7 +143,7 @@ class KvServerTest {
             throw new IllegalStateException("expected by the test");
           }
         };
-    var unused =
+    var _ =
         server.status().raft().submit(new EntryMessage(LogEntry.getDefaultInstance(), failing));
     assertThat(failed.get(60, TimeUnit.SECONDS)).isEqualTo(Fatal.Reason.APPLY_FAILED);
 

@@ -161,7 +161,7 @@ final class SnapshotScheduler {
     CompletableFuture<Long> requested = request.getAndSet(null);
     CompletableFuture<Long> taken = requested == null ? new CompletableFuture<>() : requested;
     isLogTooLong = false;
-    var unused = taken.thenAccept(this::written);
+    var _ = taken.thenAccept(this::written);
     applying.lock();
     try {
       storage.begin(state.get(), applied.get(), bytesSince, taken);

@@ -41,7 +41,7 @@ class LogPurgeTest {
 
     for (long index = 1; index <= SnapshotFiles.KEPT; index++) {
       machine.notifyTermIndexUpdated(1, index);
-      var unused = machine.snapshots().request();
+      var _ = machine.snapshots().request();
       await()
           .pollInSameThread()
           .until(() -> reported.add(machine.takeSnapshot()) && !machine.snapshots().isRequested());

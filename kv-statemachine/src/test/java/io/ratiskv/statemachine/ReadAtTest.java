@@ -184,6 +184,6 @@ class ReadAtTest {
                     .build())
             .build();
     transaction.setStateMachineContext(new EntryMessage(entry, listener));
-    var unused = machine.applyTransaction(transaction);
+    var _ = machine.applyTransaction(transaction);
   }
 }

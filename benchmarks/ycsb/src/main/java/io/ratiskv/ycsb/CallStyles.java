@@ -42,12 +42,7 @@ final class CallStyles implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     pools.put("Platform threads", Executors.newCachedThreadPool());
-    if (Runtime.version().feature() >= 21) {
-      Object pool = Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
-      pools.put("Virtual threads", (ExecutorService) pool);
-    } else {
-      System.err.println("Virtual threads are not measured: set JAVA_HOME to JDK 21 or later");
-    }
+    pools.put("Virtual threads", Executors.newVirtualThreadPerTaskExecutor());
     try (KvClient kv = KvClient.builder().endpoints(endpoints).build()) {
       var puts = KEYS.stream().map(key -> kv.async().put(key, VALUE)).toList();
       puts.forEach(CompletableFuture::join);

@@ -105,7 +105,7 @@ final class InteractiveCommand extends DataCommand {
           LineReaderBuilder.builder()
               .terminal(terminal)
               .parser(new TypedLine())
-              .completer((unused, line, found) -> complete(line, found))
+              .completer((_, line, found) -> complete(line, found))
               // Otherwise JLine would expand "!" to an earlier line.
               .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
               .variable(

@@ -48,7 +48,7 @@ class DropDamagedTest {
   @BeforeAll
   static void write() throws IOException {
     for (Engine engine : Engine.values()) {
-      try (KvServer unused = start(originals.resolve("live-" + engine), engine);
+      try (var _ = start(originals.resolve("live-" + engine), engine);
           KvClient kv = client();
           KvAdmin admin = KvAdmin.withTimeout(Duration.ofMinutes(1))) {
         kv.append("words", "FIRST ");
@@ -100,7 +100,7 @@ class DropDamagedTest {
   void theConclusionCountsTheLaterWritesOfACopyThatIsNotTaken() throws IOException {
     Path older = copy(Engine.MEMORY, "older");
     Path newer = copy(Engine.MEMORY, "newer");
-    try (KvServer unused = start(newer, Engine.MEMORY);
+    try (var _ = start(newer, Engine.MEMORY);
         KvClient kv = client()) {
       kv.append("words", "SIXTH ");
     }
@@ -118,7 +118,7 @@ class DropDamagedTest {
   void aPlainForkTakesACopyWhoseRecordIsNewerThanItsLogAndWarns() throws IOException {
     Path early = copy(Engine.MEMORY, "early");
     Path late = copy(Engine.MEMORY, "late");
-    try (KvServer unused = start(late, Engine.MEMORY);
+    try (var _ = start(late, Engine.MEMORY);
         KvClient kv = client()) {
       kv.append("words", "SIXTH ");
     }
@@ -194,7 +194,7 @@ class DropDamagedTest {
   }
 
   private String forkedWords(Engine engine) throws IOException {
-    try (KvServer unused = start(directory.resolve("fork/n1"), engine);
+    try (var _ = start(directory.resolve("fork/n1"), engine);
         KvClient kv = client()) {
       return kv.get("words").valueAsString();
     }

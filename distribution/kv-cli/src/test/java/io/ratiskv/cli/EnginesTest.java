@@ -82,7 +82,7 @@ class EnginesTest {
   }
 
   private void writeAndStop() {
-    try (LocalServers unused = start()) {
+    try (var _ = start()) {
       kv("put", "long", LONG_VALUE);
       kv("put", "expiring", "1", "--ttl", "1h");
     }
@@ -91,7 +91,7 @@ class EnginesTest {
   @Test
   void storedDataIsExportedImportedAndServedOverHttp() throws Exception {
     writeAndStop();
-    try (LocalServers unused = start()) {
+    try (var _ = start()) {
       kv("append", "long", "!");
       byte[] exported = kv("export").bytes();
       kv("delete", "long");
@@ -99,7 +99,7 @@ class EnginesTest {
       kv(exported, "import", "-");
     }
 
-    try (LocalServers unused = start()) {
+    try (var _ = start()) {
       assertThat(kv("scan", "--json", "expiring").out()).contains("expiresAfterMillis");
       try (InputStream body = URI.create("http://" + at(2) + "/kv/long").toURL().openStream()) {
         assertThat(body).hasContent(LONG_VALUE + "!");
@@ -152,7 +152,7 @@ class EnginesTest {
 
   @Test
   void aServerRejectsTheDatabaseOfAnotherEpoch() throws IOException {
-    try (LocalServers unused = start();
+    try (var _ = start();
         KvAdmin admin = KvAdmin.withTimeout(Duration.ofMinutes(1))) {
       kv("put", "k", "v");
       ServerStatus.Storage storage = admin.status(at(0).toString()).storage();

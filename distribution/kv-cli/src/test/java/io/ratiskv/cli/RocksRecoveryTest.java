@@ -73,7 +73,7 @@ class RocksRecoveryTest {
 
   @BeforeAll
   static void crash() throws IOException {
-    try (KvServer unused = start(shared.resolve("live"));
+    try (var _ = start(shared.resolve("live"));
         KvClient kv = client();
         KvAdmin admin = KvAdmin.withTimeout(Duration.ofMinutes(1))) {
       kv.put("long", LONG_VALUE);
@@ -111,7 +111,7 @@ class RocksRecoveryTest {
         .as("the keys in the database")
         .isEqualTo(SESSIONS + 4);
 
-    try (KvServer unused = start(data());
+    try (var _ = start(data());
         KvClient kv = client()) {
       assertThat(kv.get("long").valueAsString()).isEqualTo(LONG_VALUE + "!");
       assertThat(kv.get("counter").valueAsString()).isEqualTo("2");

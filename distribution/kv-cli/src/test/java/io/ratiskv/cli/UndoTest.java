@@ -244,7 +244,7 @@ class UndoTest {
   @Test
   void aRangeDeletionOfManyGroupsAndTheLargestValueAreUndone() {
     for (int i = 0; i < 2000; i++) {
-      var unused = kv.async().put(prefix + i, "v" + i);
+      var _ = kv.async().put(prefix + i, "v" + i);
     }
     kv.put(prefix + "k".repeat(4000), "\u0001".repeat(1 << 20));
     String before = contents();
@@ -259,7 +259,7 @@ class UndoTest {
   void undoingAnUndoLeavesItsRecord() {
     beginDamage();
     for (int i = 0; i < 400; i++) {
-      var unused = kv.async().put(prefix + (1000 + i), "bad");
+      var _ = kv.async().put(prefix + (1000 + i), "bad");
     }
     assertThat(undo(damage()).out()).isEqualTo("400 keys restored\n");
     prefix = "ratiskv/undo/";

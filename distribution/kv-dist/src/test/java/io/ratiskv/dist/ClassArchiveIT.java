@@ -45,7 +45,7 @@ class ClassArchiveIT {
   @BeforeEach
   void install() throws Exception {
     Files.writeString(Files.createDirectories(directory.resolve("jdk/bin")).resolve("java"), JAVA);
-    Files.writeString(directory.resolve("jdk/release"), "JAVA_VERSION=\"17\"\n");
+    Files.writeString(directory.resolve("jdk/release"), "JAVA_VERSION=\"25\"\n");
     run("mkdir tmp; touch selftests; chmod +x jdk/bin/java; " + INSTALL);
   }
 

@@ -66,10 +66,7 @@ final class ManualShell {
 
   /** Returns a command's output without the JVM's Netty warnings, and with a final newline. */
   private static String lines(Path printed) throws IOException {
-    String text = Files.readString(printed);
-    if (Runtime.version().feature() >= 24) {
-      text = text.replaceAll("(?m)^(WARNING: .*\n)+\n?", "");
-    }
+    String text = Files.readString(printed).replaceAll("(?m)^(WARNING: .*\n)+\n?", "");
     return text.isEmpty() || text.endsWith("\n") ? text : text + "\n";
   }
 

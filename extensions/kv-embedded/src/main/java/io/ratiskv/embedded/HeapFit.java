@@ -87,7 +87,7 @@ final class HeapFit {
 
   /** Call it every second while a server runs, or the JVM may clear the probe as unused. */
   boolean isOnTrial() {
-    var unused = room.get();
+    var _ = room.get();
     return isOnTrial;
   }
 

@@ -33,7 +33,7 @@ final class MemberThreads {
     // common pool. Name that pool explicitly: on two cores, the default executor creates new
     // threads.
     CompletableFuture<Void> start = new CompletableFuture<>();
-    var unused =
+    var _ =
         start.thenRunAsync(() -> {}, CompletableFuture.delayedExecutor(1, TimeUnit.NANOSECONDS));
     start.completeAsync(() -> null, ForkJoinPool.commonPool());
   }
@@ -88,7 +88,7 @@ final class MemberThreads {
 
   private static List<Thread> remaining() {
     Thread[] threads = new Thread[GROUP.activeCount() + 1];
-    int unused = GROUP.enumerate(threads);
+    var _ = GROUP.enumerate(threads);
     return Arrays.stream(threads)
         .filter(each -> each != null && each != Thread.currentThread())
         .toList();

@@ -180,7 +180,7 @@ final class Supervisor implements AutoCloseable {
     } catch (InterruptedException e) {
       become(State.STOPPED, "closing");
       boolean unusedInterrupt = Thread.interrupted();
-      var unused = server.transferLeadership();
+      var _ = server.transferLeadership();
       stop(server::close);
       throw e;
     }
@@ -213,7 +213,7 @@ final class Supervisor implements AutoCloseable {
         become(State.STOPPED, failure.of(id).message());
         if (fit.mayFit() && System.nanoTime() - begin < STOP_MEMORY_NANOS) {
           // A close of Ratis that is interrupted is hard to complete, so prefer to wait.
-          var unused = ByteBuffer.allocate(STOP_BYTES);
+          var _ = ByteBuffer.allocate(STOP_BYTES);
         }
         stop(server::kill);
         return;

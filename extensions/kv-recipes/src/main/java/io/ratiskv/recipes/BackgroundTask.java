@@ -115,7 +115,7 @@ final class BackgroundTask {
         return;
       } catch (InterruptedException | KvInterruptedException e) {
         // The interrupt came from close(), or a listener left it set.
-        boolean unused = Thread.interrupted();
+        var _ = Thread.interrupted();
       } catch (Throwable e) {
         log(e);
         pause();

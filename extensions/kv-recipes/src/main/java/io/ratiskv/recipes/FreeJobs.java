@@ -76,7 +76,7 @@ final class FreeJobs implements BackgroundWatchListener, MustStartInTime {
         return false;
       }
       long left = deadline.leftNanos();
-      var unused = change.await(isIdle ? left : Math.min(left, held), TimeUnit.NANOSECONDS);
+      var _ = change.await(isIdle ? left : Math.min(left, held), TimeUnit.NANOSECONDS);
       idleUntil = isIdle ? System.nanoTime() : idleUntil;
     }
   }

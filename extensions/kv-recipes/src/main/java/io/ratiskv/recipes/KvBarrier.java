@@ -129,7 +129,7 @@ public final class KvBarrier {
         pass.when(party.key(), If.version(party.version()))
             .put(party.keyAsString(), PASSED, Expiry.after(PASSED_TTL));
       }
-      var unused = kv.commit(pass);
+      var _ = kv.commit(pass);
     }
   }
 

@@ -181,7 +181,7 @@ public final class KvGroup implements AutoCloseable {
   private boolean isMissing(long written) {
     try {
       // Check the leases now, so that members() rarely needs to call the cluster.
-      var unused = leased.filter(mirror.entries());
+      var _ = leased.filter(mirror.entries());
       return mirror.version() >= written && !mirror.get(key).found();
     } catch (UnavailableException | DeadlineExceededException e) {
       // A member that cannot read its group still belongs to it.

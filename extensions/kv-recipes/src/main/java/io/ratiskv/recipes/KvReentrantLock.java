@@ -47,13 +47,13 @@ public final class KvReentrantLock implements Lock {
   @Override
   public void lock() {
     local.lock();
-    boolean unused = enterUninterruptibly(Deadline.never());
+    var _ = enterUninterruptibly(Deadline.never());
   }
 
   @Override
   public void lockInterruptibly() throws InterruptedException {
     local.lockInterruptibly();
-    boolean unused = enter(Deadline.never());
+    var _ = enter(Deadline.never());
   }
 
   @Override

@@ -34,7 +34,7 @@ public final class KvTypedQueue<T> {
 
   /** Adds a job that is not delivered until the delay has elapsed. */
   public void add(T job, Duration delay) {
-    var unused = kv.commit(add(new Transaction(), job, delay));
+    var _ = kv.commit(add(new Transaction(), job, delay));
   }
 
   /** Adds a job to a transaction; see {@link KvWorkQueue#add(Transaction, String)}. */

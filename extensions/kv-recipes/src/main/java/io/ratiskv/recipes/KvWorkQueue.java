@@ -118,7 +118,7 @@ public final class KvWorkQueue {
 
   /** Adds a job that is not delivered until the delay, of up to 100 years, has elapsed. */
   public void add(String text, Duration delay) {
-    var unused = kv.commit(add(new Transaction(), text, delay));
+    var _ = kv.commit(add(new Transaction(), text, delay));
   }
 
   /**
@@ -214,7 +214,7 @@ public final class KvWorkQueue {
       }
       try (PendingClaim pending = claims.undelivered(claim)) {
         try {
-          var unused = kv.commit(claim.remove(retries.requeue(keys, claim.payload(), failed)));
+          var _ = kv.commit(claim.remove(retries.requeue(keys, claim.payload(), failed)));
         } catch (LimitExceededException e) {
           // The store is full. Delivering the job is the only way to make progress.
           pending.keep();

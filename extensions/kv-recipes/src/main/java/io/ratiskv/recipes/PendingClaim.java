@@ -104,7 +104,7 @@ final class PendingClaim implements AutoCloseable {
       Recipes.close(lease, Recipes.CLEANUP);
       return;
     }
-    var unused =
+    var _ =
         CompletableFuture.runAsync(this::withdraw, PendingClaim::startThread)
             .completeOnTimeout(null, Recipes.CLEANUP.toMillis(), TimeUnit.MILLISECONDS)
             .join();
@@ -156,9 +156,9 @@ final class PendingClaim implements AutoCloseable {
     }
     long earlier = Long.parseLong(count.valueAsString()) - 1;
     if (earlier == 0) {
-      var unused = client.delete(counter, If.version(version));
+      var _ = client.delete(counter, If.version(version));
     } else {
-      var unused =
+      var _ =
           client.put(counter, Long.toString(earlier), JobClaims.TRIES_TTL, If.version(version));
     }
   }

@@ -29,7 +29,7 @@ record RetryPolicy(
     }
     if (!max.isZero()) {
       // Validate the delay now rather than at the first retry.
-      var unused = Expiry.after(max);
+      var _ = Expiry.after(max);
     }
     return new RetryPolicy(0, first, max, maxAttempts, deadLetters);
   }

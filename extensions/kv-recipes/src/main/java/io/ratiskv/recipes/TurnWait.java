@@ -75,7 +75,7 @@ final class TurnWait {
     if (permits == 1) {
       awaitDeparture(requireNonNull(standing.blocker()), deadline);
     } else if (check == null) {
-      var unused =
+      var _ =
           Recipes.await(kv, places.range(), this::mayHaveTurn, deadline.atMost(MIRROR_CHECK));
     }
     return expectsSignal && waiter.isSignaled();
@@ -105,7 +105,7 @@ final class TurnWait {
   }
 
   private void wakeAt(CompletableFuture<?> event) {
-    var unused = event.whenComplete((result, failure) -> waiter.wake());
+    var _ = event.whenComplete((result, failure) -> waiter.wake());
   }
 
   private void sleep(Deadline deadline) throws InterruptedException {

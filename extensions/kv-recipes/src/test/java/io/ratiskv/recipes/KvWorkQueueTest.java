@@ -98,7 +98,7 @@ class KvWorkQueueTest {
       assertThat(result.value(2).valueAsString()).isEqualTo("free");
     }
 
-    var unused =
+    var _ =
         kv.commit(
             new Transaction().select(van).deleteRange(KeyRange.prefix("depot/")).include(load));
     assertThat(kv.count(KeyRange.prefix("depot/"))).isOne();

@@ -194,7 +194,7 @@ class RecipeFaultsTest {
           steps.acquire();
           successes.addAndGet(model.step(this) ? 1 : 0);
         } catch (InterruptedException | KvException expected) {
-          boolean unused = Thread.interrupted();
+          var _ = Thread.interrupted();
         }
       }
       return null;

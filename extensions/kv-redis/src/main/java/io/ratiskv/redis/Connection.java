@@ -202,7 +202,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
    */
   void close() {
     hold(0);
-    var unused = channel.close();
+    var _ = channel.close();
   }
 
   @Override
@@ -332,7 +332,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     Started started = new Started(call);
     replies.add(started);
     boolean isExclusive = isBlocked;
-    var unused =
+    var _ =
         reply.thenAccept(
             result -> {
               // Write first, because writing the reply to EXEC may run deferred commands.
@@ -449,7 +449,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     if (out.readableBytes() > SMALL_BYTES) {
       channel.writeAndFlush(out).addListener(sent -> count());
     } else {
-      var unused = channel.write(out, channel.voidPromise());
+      var _ = channel.write(out, channel.voidPromise());
     }
     flushSoon();
   }
@@ -482,7 +482,7 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     if (!(cause instanceof IOException)) {
       LOG.warn("a connection failed", cause);
     }
-    var unused = context.close();
+    var _ = context.close();
   }
 
   @Override

@@ -58,7 +58,7 @@ final class KeyCommands {
     require(keys.exists(from), "ERR no such key");
     if (!Arrays.equals(from, call.word(2))) {
       copy(keys, from, call.word(2));
-      var unused = keys.delete(from);
+      var _ = keys.delete(from);
     }
     return Reply.OK;
   }

@@ -161,7 +161,7 @@ final class Listings {
     @Override
     public void onSubscribe(Flow.Subscription scan) {
       // Cancel the scan if the page ends early at a size limit.
-      var unused = end.whenComplete((result, failure) -> scan.cancel());
+      var _ = end.whenComplete((result, failure) -> scan.cancel());
       subscription = scan;
       scan.request(BATCH_KEYS);
     }
@@ -188,7 +188,7 @@ final class Listings {
       } else {
         steps = 0;
         // Unlike a submitted task, a scheduled one runs only after the loop has served its sockets.
-        var unused = loop.schedule(this::requestBatch, 0, TimeUnit.NANOSECONDS);
+        var _ = loop.schedule(this::requestBatch, 0, TimeUnit.NANOSECONDS);
       }
     }
 

@@ -34,7 +34,7 @@ final class ScriptCommands {
   }
 
   private static Reply add(byte[] text) {
-    var unused = SCRIPTS.load(text);
+    var _ = SCRIPTS.load(text);
     return Reply.text(Script.sha1(text));
   }
 

@@ -109,15 +109,20 @@ final class ScriptValues {
    */
   static Reply reply(Object value, Lua lua, int depth) {
     lua.take(1);
-    if (value instanceof String string) {
+    switch (value) {
+case String string -> {
       lua.takeForBytes(string.length());
       return Reply.bytes(bytes(string));
-    } else if (value instanceof Double number) {
+    }
+case Double number -> {
       return Reply.number(LuaNumbers.toLong(number));
-    } else if (value instanceof LuaTable table) {
+    }
+case LuaTable table -> {
       return tableReply(table, lua, depth);
     }
-    return value.equals(true) ? Reply.ONE : Reply.NIL;
+default -> {return value.equals(true) ? Reply.ONE : Reply.NIL;}
+}
+    
   }
 
   private static Reply tableReply(LuaTable table, Lua lua, int depth) {

@@ -96,7 +96,7 @@ final class Session {
    */
   private static Call deferred(Connection connection, Call call) {
     Command.Body body =
-        (keys, unused) ->
+        (keys, _) ->
             (out, to) -> connection.run(call).exceptionally(Reply::error).join().write(out, to);
     return new Call(new Command("", 0, false, Positions.NONE, body, null), List.of(), 0);
   }
@@ -117,7 +117,7 @@ final class Session {
     if (calls == null) {
       throw new CommandError("ERR EXEC without MULTI");
     }
-    Reply unused = discard();
+    var _ = discard();
     CommandError.require(!hasFailed, "EXECABORT Transaction discarded because of previous errors.");
     return connection.server().executor().execute(new Work(calls, versions, true));
   }

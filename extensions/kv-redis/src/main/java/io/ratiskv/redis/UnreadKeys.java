@@ -100,11 +100,11 @@ final class UnreadKeys implements Keys {
   @Override
   public void put(byte[] key, byte[] value, long expiresAt) {
     if (expiresAt <= now) {
-      var unused = delete(key);
+      var _ = delete(key);
       return;
     }
     transaction.put(key, value);
-    var unused = wrote(key, true);
+    var _ = wrote(key, true);
     if (expiresAt != NEVER) {
       transaction.expire(key, expiry(expiresAt));
       operations++;
@@ -114,13 +114,13 @@ final class UnreadKeys implements Keys {
   @Override
   public void expire(byte[] key, long expiresAt) {
     if (expiresAt <= now) {
-      var unused = delete(key);
+      var _ = delete(key);
       return;
     }
     if (ByteBuffer.wrap(key).equals(asked)) {
       // Setting an expiry alone keeps the version, so a concurrent read-modify-write would restore
       // the old expiry. An empty append changes the version.
-      var unused = append(key, NOTHING);
+      var _ = append(key, NOTHING);
     }
     transaction.expire(key, expiry(expiresAt));
     operations++;

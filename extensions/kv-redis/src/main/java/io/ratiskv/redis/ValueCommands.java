@@ -139,7 +139,7 @@ final class ValueCommands {
 
   private static Reply getdel(Keys keys, Call call) {
     Reply old = Reply.bytes(keys.get(call.word(1)));
-    var unused = keys.delete(call.word(1));
+    var _ = keys.delete(call.word(1));
     return old;
   }
 

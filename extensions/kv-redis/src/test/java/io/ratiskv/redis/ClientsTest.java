@@ -125,7 +125,7 @@ class ClientsTest {
       List<String> keys = new ArrayList<>();
       for (int i = 100; i < 150; i++) {
         keys.add("list/" + i);
-        var unused = redis.set("list/" + i, "");
+        var _ = redis.set("list/" + i, "");
         replies.add(redis.keys("list/*"));
         expected.add(List.copyOf(keys));
       }

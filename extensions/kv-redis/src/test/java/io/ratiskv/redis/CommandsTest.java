@@ -489,7 +489,7 @@ class CommandsTest extends RedisPort {
           kv.put("a", secret);
           connection.sendCommand(() -> name.getBytes(UTF_8), words);
           try {
-            Object unused = connection.getOne();
+            var _ = connection.getOne();
           } catch (JedisDataException e) {
             errors.add(e.getMessage());
           }

@@ -60,7 +60,7 @@ class ReceiverCheckTest {
   }
 
   private void reply(String text) {
-    var unused = network.writeAndFlush(Unpooled.copiedBuffer(text, US_ASCII));
+    var _ = network.writeAndFlush(Unpooled.copiedBuffer(text, US_ASCII));
   }
 
   @ParameterizedTest

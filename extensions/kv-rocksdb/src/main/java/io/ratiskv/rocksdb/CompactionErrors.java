@@ -66,7 +66,7 @@ final class CompactionErrors {
     try (WriteBatch nothing = new WriteBatch();
         WriteOptions options = new WriteOptions()) {
       // Waits for RocksDB's mutex, under which it first counts an error and then stops the writes.
-      var unused = db.getLongProperty("rocksdb.background-errors");
+      var _ = db.getLongProperty("rocksdb.background-errors");
       db.write(options.setDisableWAL(true).setNoSlowdown(true), nothing);
       return Optional.empty();
     } catch (RocksDBException e) {

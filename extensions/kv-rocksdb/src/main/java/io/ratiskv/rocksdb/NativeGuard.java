@@ -68,7 +68,7 @@ final class NativeGuard {
   }
 
   void run(Action action) {
-    var unused =
+    var _ =
         call(
             () -> {
               action.run();

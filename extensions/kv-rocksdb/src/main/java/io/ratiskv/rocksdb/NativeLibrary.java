@@ -17,7 +17,7 @@ final class NativeLibrary {
    * The major and minor version in {@code pom.xml}. RocksDB reports the files of a newer version as
    * corrupt, so another version must neither read nor write a database.
    */
-  static final String VERSION = "11.8";
+  static final String VERSION = "11.14";
 
   /** The library is loaded at most once. Guarded by the class, as is the next field. */
   private static boolean hasTried;

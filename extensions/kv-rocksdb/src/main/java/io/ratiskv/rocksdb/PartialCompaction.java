@@ -40,7 +40,7 @@ record PartialCompaction(List<SstFileMetaData> files, int level, long bytes) {
     for (int from = 1; from < newestFirst.size(); from++) {
       candidates.add(of(newestFirst.subList(from, newestFirst.size()), levels.get(1)));
     }
-    LevelMetaData below = levels.get(levels.size() - 1);
+    LevelMetaData below = levels.getLast();
     for (int i = levels.size() - 2; i > 0; i--) {
       for (SstFileMetaData file : levels.get(i).files()) {
         candidates.add(of(List.of(file), below));

@@ -80,7 +80,7 @@ class RocksDatabaseTest {
   @Test
   @EnabledOnOs(OS.LINUX)
   void theExtractedLibraryIsDeletedOnceItIsLoaded() throws IOException {
-    var unused = DatabaseProvider.find();
+    var _ = DatabaseProvider.find();
 
     assertThat(Files.readAllLines(Path.of("/proc/self/maps")))
         .filteredOn(line -> line.contains("librocksdbjni") && line.contains(".so"))
@@ -126,7 +126,7 @@ class RocksDatabaseTest {
     try (Database database = open(Mode.CREATE)) {
       database.write(batch -> IntStream.range(0, 102).forEach(i -> batch.put(row(i), row(i))));
       // Keeps a compaction from dropping the tombstones.
-      var unused = database.base();
+      var _ = database.base();
       database.write(batch -> IntStream.range(0, 100).forEach(i -> batch.delete(row(i))));
 
       try (Base.Cursor cursor = database.base().cursor(row(0), row(200), false)) {

@@ -223,7 +223,7 @@ record CacheEntries(KvClient kv, String prefix, Duration ttl, JavaObjects object
   /** Deletes a placeholder in the background. If that fails, the next load reuses it. */
   void discard(@Nullable Placeholder placeholder) {
     if (placeholder != null) {
-      var unused = kv.async().delete(placeholder.name(), If.version(placeholder.version()));
+      var _ = kv.async().delete(placeholder.name(), If.version(placeholder.version()));
     }
   }
 

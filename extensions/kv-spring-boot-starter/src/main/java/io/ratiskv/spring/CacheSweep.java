@@ -83,7 +83,7 @@ final class CacheSweep {
           deletes.delete(old.next().key());
           evicted++;
         }
-        var unused = kv.commit(deletes);
+        var _ = kv.commit(deletes);
       }
     }
     return evicted;

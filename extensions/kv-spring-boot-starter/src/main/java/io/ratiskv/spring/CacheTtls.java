@@ -94,7 +94,7 @@ final class CacheTtls {
   private void add(String property, Predicate<String> appliesTo, String text) {
     try {
       Duration ttl = DurationStyle.detectAndParse(text);
-      Expiry unused = Expiry.after(ttl);
+      var _ = Expiry.after(ttl);
       settings.add(new Setting(appliesTo, ttl));
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(

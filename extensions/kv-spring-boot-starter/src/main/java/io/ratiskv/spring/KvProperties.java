@@ -48,7 +48,7 @@ public record KvProperties(
   /** Reads the health key, and returns the failure; empty if a quorum served the read. */
   Optional<KvException> failure(KvClient kv) {
     try {
-      var unused =
+      var _ =
           kv.withTimeout(timeout.compareTo(MAX_HEALTH_TIMEOUT) < 0 ? timeout : MAX_HEALTH_TIMEOUT)
               .get(healthKey);
       return Optional.empty();

@@ -95,7 +95,7 @@ final class SerialNode {
 
   private static boolean isValidWithoutFields(byte[] stream, String type) {
     try {
-      SerialNode unused = new Parser(stream, type).root();
+      var _ = new Parser(stream, type).root();
       return true;
     } catch (IOException | IndexOutOfBoundsException e) {
       return false;
@@ -307,7 +307,7 @@ final class SerialNode {
       int start = skipText();
       if (withoutFields != null) {
         // Invalid text refutes the assumption.
-        String unused = textAt(stream, start);
+        var _ = textAt(stream, start);
       }
     }
 

@@ -73,7 +73,7 @@ final class SessionEvents implements SmartLifecycle {
     follower.setDaemon(true);
     follower.start();
     try {
-      boolean unused = responded.await(START_WAIT.toMillis(), MILLISECONDS);
+      var _ = responded.await(START_WAIT.toMillis(), MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

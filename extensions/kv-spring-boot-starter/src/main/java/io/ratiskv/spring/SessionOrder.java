@@ -102,7 +102,7 @@ final class SessionOrder {
                     forget.run();
                   }
                   // Not on this stack, which a long queue of saves would overflow.
-                  var unused = Schedulers.parallel().schedule(() -> ended.complete(null));
+                  var _ = Schedulers.parallel().schedule(() -> ended.complete(null));
                 }),
         true);
   }

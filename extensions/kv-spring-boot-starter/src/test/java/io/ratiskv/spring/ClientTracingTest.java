@@ -28,7 +28,7 @@ class ClientTracingTest {
           .observationPredicate(
               (name, context) -> {
                 observed.add(name);
-                var unused = kv.async().get("untraced/" + name);
+                var _ = kv.async().get("untraced/" + name);
                 return true;
               });
       return registry;
@@ -40,7 +40,7 @@ class ClientTracingTest {
           Observation.createNotStarted("startup", registry)
               .observe(
                   () -> {
-                    var unused = kv.async().get("key");
+                    var _ = kv.async().get("key");
                   });
     }
   }

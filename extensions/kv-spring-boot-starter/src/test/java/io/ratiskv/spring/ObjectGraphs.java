@@ -229,20 +229,29 @@ final class ObjectGraphs {
   }
 
   private static @Nullable Collection<?> partsOf(@Nullable Object object) {
-    if (object instanceof Bean bean) {
+    switch (object) {
+case Bean bean -> {
       return bean.content();
-    } else if (object instanceof ItemV2 item) {
+    }
+case ItemV2 item -> {
       return List.of(item.unit(), item.part(), item.added());
-    } else if (object instanceof Map<?, ?> map) {
+    }
+case Map<?,?> map -> {
       return new TreeMap<Object, Object>(map)
           .entrySet().stream().flatMap(it -> Stream.of(it.getKey(), it.getValue())).toList();
-    } else if (object instanceof Object[] array) {
+    }
+case Object[] array -> {
       return Arrays.asList(array);
-    } else if (object instanceof long[] array) {
+    }
+case long[] array -> {
       return Arrays.stream(array).boxed().toList();
-    } else if (object instanceof HashSet<?> set) {
+    }
+case HashSet<?> set -> {
       return set.stream().sorted().toList();
     }
-    return object instanceof Collection<?> collection ? collection : null;
+case Collection<?> collection -> {return collection;}
+case null, default -> {return null;}
+}
+    
   }
 }

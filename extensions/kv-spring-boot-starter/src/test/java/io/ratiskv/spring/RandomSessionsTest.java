@@ -55,7 +55,7 @@ class RandomSessionsTest {
         default -> {}
       }
     }
-    boolean unused = attributes.detectModifications();
+    var _ = attributes.detectModifications();
     return new Request(OBJECTS.write(session), attributes.unchanged());
   }
 

@@ -17,7 +17,7 @@ class NewClusterTest {
     try (TestCluster cluster = TestCluster.start(List.of("n3"));
         KvClient kv = cluster.client().timeout(Duration.ofSeconds(30)).build()) {
       kv.put("before", "1");
-      String unused = cluster.killLeader();
+      var _ = cluster.killLeader();
       cluster.heal();
       kv.put("after", "2");
       assertThat(kv.get("before").valueAsString()).isEqualTo("1");

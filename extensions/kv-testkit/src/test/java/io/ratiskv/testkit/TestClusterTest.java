@@ -87,7 +87,7 @@ class TestClusterTest {
     var unusedLeader = cluster.leader();
 
     CompletableFuture<String> resumed = new CompletableFuture<>();
-    var unused = kv.watchChanges(KeyRange.prefix("rows/"), position, reporting(resumed, false));
+    var _ = kv.watchChanges(KeyRange.prefix("rows/"), position, reporting(resumed, false));
     assertThat(resumed).succeedsWithin(TIMEOUT).isEqualTo("ended");
   }
 

@@ -170,7 +170,7 @@ class ExamplesTest {
     CompletionService<Object> results = new ExecutorCompletionService<>(threads);
     for (int i = 0; i < 200; i++) {
       String id = "order-" + i;
-      var unused = results.submit(() -> order.invoke(shop, id, "plums"));
+      var _ = results.submit(() -> order.invoke(shop, id, "plums"));
     }
     threads.shutdown();
 

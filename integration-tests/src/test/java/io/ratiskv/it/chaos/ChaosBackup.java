@@ -92,8 +92,8 @@ final class ChaosBackup implements AutoCloseable {
   private boolean isNewestReached() throws IOException {
     List<Inventory.Range> ranges = inventory().ranges();
     long newest = backupIndex.get();
-    return ranges.get(ranges.size() - 1).first().index() < newest
-        && ranges.get(ranges.size() - 1).last().index() >= newest;
+    return ranges.getLast().first().index() < newest
+        && ranges.getLast().last().index() >= newest;
   }
 
   private Inventory inventory() throws IOException {

@@ -131,7 +131,7 @@ final class ChaosClient implements AutoCloseable {
             (result, failure) -> {
               if (failure != null) {
                 call.info();
-                var unused = ExpectedFailures.of(failure);
+                var _ = ExpectedFailures.of(failure);
                 return Ended.FAILED;
               }
               watch.readAnswered(callNanos);
@@ -178,7 +178,7 @@ final class ChaosClient implements AutoCloseable {
                 resolution.handle(new Settle(call, output));
               } else {
                 call.info();
-                var unused = ExpectedFailures.of(failure);
+                var _ = ExpectedFailures.of(failure);
               }
               return null;
             });

@@ -95,7 +95,7 @@ final class ChaosLoad implements AutoCloseable {
       running.arriveAndDeregister();
       return;
     }
-    var unused =
+    var _ =
         call(client, random)
             .whenComplete(
                 (ended, failure) -> {
@@ -125,7 +125,7 @@ final class ChaosLoad implements AutoCloseable {
       answered.incrementAndGet();
     } else {
       running.register();
-      var unused =
+      var _ =
           ended
               .settled()
               .whenComplete(
@@ -137,7 +137,7 @@ final class ChaosLoad implements AutoCloseable {
                   });
     }
     int pause = ended.ok() ? random.nextInt(MAX_PAUSE_MILLIS) : FAILED_PAUSE_MILLIS;
-    var unused = timer.schedule(() -> next(client, random), pause, TimeUnit.MILLISECONDS);
+    var _ = timer.schedule(() -> next(client, random), pause, TimeUnit.MILLISECONDS);
   }
 
   /** Returns the number of successful calls so far. */

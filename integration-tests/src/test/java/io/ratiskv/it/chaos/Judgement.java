@@ -44,7 +44,7 @@ final class Judgement {
       String token = Token.of(CLIENT, ++number);
       try (AsyncKvClient kv =
           ChaosLoad.builder(cluster, List.of(id)).timeout(PROGRESS_TIME).buildAsync()) {
-        var unused =
+        var _ =
             history
                 .append(CLIENT, PROGRESS, token)
                 .async(

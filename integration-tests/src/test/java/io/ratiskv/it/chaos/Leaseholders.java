@@ -85,7 +85,7 @@ final class Leaseholders implements AutoCloseable {
           take(client, random);
           expire(client, ALL + client + "/" + number, random);
         } catch (KvException e) {
-          var unused = ExpectedFailures.of(e);
+          var _ = ExpectedFailures.of(e);
         }
         Pause.millis(random.nextInt(MAX_PAUSE_MILLIS));
       }

@@ -100,7 +100,7 @@ final class Transfers implements AutoCloseable {
           history.snapshot(kv, view -> audit(view, random));
           coverage.count(Event.SNAPSHOT_READ);
         } catch (KvException e) {
-          var unused = ExpectedFailures.of(e);
+          var _ = ExpectedFailures.of(e);
         }
         Pause.millis(random.nextInt(MAX_PAUSE_MILLIS));
       }

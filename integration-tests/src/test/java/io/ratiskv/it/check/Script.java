@@ -66,7 +66,7 @@ final class Script {
   }
 
   private Operation last() {
-    return operations.get(operations.size() - 1);
+    return operations.getLast();
   }
 
   private Script replaceLast(Status status, Output output) {

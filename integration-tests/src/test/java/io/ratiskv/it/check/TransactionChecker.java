@@ -58,7 +58,7 @@ public final class TransactionChecker {
    * @return the problems found
    */
   public static List<String> check(List<Event> history) {
-    if (history.isEmpty() || !(history.get(history.size() - 1) instanceof Read last)) {
+    if (history.isEmpty() || !(history.getLast() instanceof Read last)) {
       throw new IllegalArgumentException("the history does not end with a read");
     }
     TransactionChecker checker = new TransactionChecker(last);

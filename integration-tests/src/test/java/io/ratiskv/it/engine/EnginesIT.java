@@ -146,7 +146,7 @@ class EnginesIT {
     Path table =
         Servers.list(servers.group(1).resolve("db")).stream()
             .filter(file -> file.toString().endsWith(".sst"))
-            .max(Comparator.comparing(file -> file.toFile().length()))
+            .max(Comparator.comparingLong(file -> file.toFile().length()))
             .orElseThrow();
     byte[] content = Files.readAllBytes(table);
     content[content.length / 2] ^= 1;

@@ -132,7 +132,7 @@ final class Ledger {
     assertThat(count).as("transactions").isGreaterThanOrEqualTo(acknowledged);
     Map<String, String> model = new TreeMap<>();
     for (int number = Math.max(1, count - PERIOD); number <= count; number++) {
-      Transaction unused = transaction(number, model);
+      var _ = transaction(number, model);
     }
     assertThat(found.keySet()).isEqualTo(model.keySet());
     assertThat(model.keySet())

@@ -137,7 +137,7 @@ final class ReplayedDisk {
       if (!paths.get(0).startsWith(root)) {
         return false;
       }
-      applyToNames(call, paths.get(0), paths.get(paths.size() - 1));
+      applyToNames(call, paths.get(0), paths.getLast());
       return true;
     }
     // A directory is listed through a duplicate of its descriptor.
@@ -152,7 +152,7 @@ final class ReplayedDisk {
   private void applyToNames(SystemCall call, Path path, Path target) {
     switch (call.name().replaceFirst("at2?$", "")) {
       case "open" -> {
-        Node node = names.computeIfAbsent(path, unused -> new Node(false));
+        Node node = names.computeIfAbsent(path, _ -> new Node(false));
         if (call.hasFlag("O_TRUNC")) {
           node.content = new byte[0];
         }

@@ -157,7 +157,7 @@ public final class TcpProxy implements AutoCloseable {
           wire.put(new Chunk(Arrays.copyOf(buffer, count), due));
         }
       } finally {
-        var unused = wire.offer(new Chunk(new byte[0], due), 1, TimeUnit.SECONDS);
+        var _ = wire.offer(new Chunk(new byte[0], due), 1, TimeUnit.SECONDS);
       }
     }
 

@@ -104,7 +104,7 @@ class ContinuousBackupIT {
       }
     }
 
-    Process last = backups.get(backups.size() - 1);
+    Process last = backups.getLast();
     Eventually.until("the backup ends", () -> !last.isAlive());
     assertThat(last.exitValue()).isEqualTo(7);
     assertThat(folder.resolve("backup-2")).content().contains("restored one", "a new one");

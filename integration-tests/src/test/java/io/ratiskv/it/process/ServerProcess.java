@@ -109,7 +109,7 @@ public final class ServerProcess {
     Run started = new Run(builder.start(), ConcurrentHashMap.newKeySet());
     started.expectedCodes().addAll(expectedCodes);
     lastRun = started;
-    var unused = started.process().onExit().thenAccept(ended -> noteEnd(started));
+    var _ = started.process().onExit().thenAccept(ended -> noteEnd(started));
   }
 
   private synchronized void noteEnd(Run ended) {

@@ -131,7 +131,7 @@ final class Administrator implements AutoCloseable {
             .build();
     try (Security security = Security.open(config.security())) {
       Rejoin rejoin = Rejoin.asked(config, security, Liveness.TIMEOUT);
-      var unused = rejoin.makeRoom(next.id);
+      var _ = rejoin.makeRoom(next.id);
       cluster.startJoiner(next);
       while (!thread.isShutdown() && !join(rejoin, next)) {
         LockSupport.parkNanos(Cluster.ELECTION_TIMEOUT.toNanos());

@@ -148,7 +148,7 @@ final class Exploration {
 
   private void injectFaults() {
     clients.connect(cluster.members(), Duration.ofSeconds(1));
-    var unused = clients.fill();
+    var _ = clients.fill();
     try (Nemesis nemesis = new Nemesis(cluster, administrator, trace, random.nextLong())) {
       if (random.nextBoolean() || cluster.members().size() == 1) {
         nemesis.beginChange();

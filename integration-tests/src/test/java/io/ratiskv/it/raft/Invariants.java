@@ -203,7 +203,7 @@ final class Invariants {
     if (log.isEmpty()) {
       return;
     }
-    TermIndex last = log.get(log.size() - 1);
+    TermIndex last = log.getLast();
     check(
         lineage.contains(last, snapshot) && log.stream().allMatch(e -> lineage.contains(last, e)),
         "%s has the snapshot %s and the log %s, which are not parts of one log",

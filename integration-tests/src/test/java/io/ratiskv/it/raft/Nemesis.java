@@ -223,7 +223,7 @@ final class Nemesis implements Scheduler.Faults, AutoCloseable {
       RatisRaft raft = new RatisRaft(division, AddressBook.STORED);
       LogEntry empty = LogEntry.newBuilder().setFeatureLevel(raft.state().featureLevel()).build();
       for (int i = 0; i < count; i++) {
-        var unused = raft.submit(new EntryMessage(empty, EntryListener.NONE));
+        var _ = raft.submit(new EntryMessage(empty, EntryListener.NONE));
       }
     }
   }

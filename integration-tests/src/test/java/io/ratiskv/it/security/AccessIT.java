@@ -300,7 +300,7 @@ class AccessIT {
       assertDenied(() -> calls.scanSizes(kv, "orders/", entry -> {}));
 
       // The followers relay the call, once they know the leader.
-      var unused = servers.leadership();
+      var _ = servers.leadership();
       for (ServerProcess server : servers.all()) {
         assertDenied(() -> calls.call(denied, server.endpoint(), method, request));
         Eventually.eventually(

@@ -159,7 +159,7 @@ final class MatrixCluster extends JvmServers implements AutoCloseable {
     link.throttle(FIRST_CHUNK_BYTES / 2);
     link.closeAfter(FIRST_CHUNK_BYTES);
     addresses.put("n4", new Member("n4", addresses.get("n4").client(), link.endpoint()));
-    var unused = add("n4", joining("n4").listenPeer(listener).build());
+    var _ = add("n4", joining("n4").listenPeer(listener).build());
     await("n4 knows the leader", "n4", status -> !status.raft().leaderEndpoint().isEmpty());
     return "n4";
   }

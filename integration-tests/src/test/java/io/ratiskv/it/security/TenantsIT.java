@@ -125,7 +125,7 @@ class TenantsIT {
       Lease lease = one.lease(TTL);
       for (int i = 0; i < 10_000; i++) {
         for (KvClient kv : List.of(one, two)) {
-          var unused =
+          var _ =
               kv.withTimeout(Duration.ofSeconds(6))
                   .async()
                   .put("t/flood/" + i, "v")

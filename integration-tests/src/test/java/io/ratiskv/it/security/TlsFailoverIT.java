@@ -167,7 +167,7 @@ class TlsFailoverIT {
 
   @Test
   void theNextLeaderSeesTheCertificateThatTheClientHasAtTheFailover() throws IOException {
-    var unused = holdALease();
+    var _ = holdALease();
     ServerProcess leader = servers.leader();
     files.certify(files.clients, "read-only", "writer");
 

@@ -67,7 +67,7 @@ public final class AppliedLog {
 
   private Applied applied() {
     AtomicReference<Applied> found = new AtomicReference<>();
-    var unused =
+    var _ =
         machine
             .applied()
             .readAt(

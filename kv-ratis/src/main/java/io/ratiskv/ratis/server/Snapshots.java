@@ -76,7 +76,7 @@ public final class Snapshots {
         && ++idleChecks == IDLE_CHECKS
         && applied + 1 == division.getRaftLog().getNextIndex()
         && machine.snapshots().isDueWhenIdle()) {
-      var unused = take();
+      var _ = take();
     }
     // If a snapshot already in progress covers the last entry, Ratis never starts another, so
     // complete the requests here.
@@ -108,7 +108,7 @@ public final class Snapshots {
             WAKE_TIMEOUT.toMillis(),
             1);
     // Use another thread: the call waits for Ratis's lock, whose holder may be writing.
-    var unused =
+    var _ =
         TaskMonitor.runAsync(
             () -> {
               var unusedReply = division.getRaftServer().snapshotManagementAsync(request);

@@ -68,7 +68,7 @@ public final class UnreachablePeers {
                   // and postpone their own elections each time.
                   if (FastFailover.lastOf(division) != null) {
                     // Uses the connection of Ratis's vote requests, so it fails as they do.
-                    var unused = FastFailover.ask(division, id);
+                    var _ = FastFailover.ask(division, id);
                   }
                   reasons.remove(name);
                 } catch (IOException | RuntimeException e) {

@@ -77,7 +77,7 @@ public final class CommitRecord {
       needsSync = false;
     } catch (IOException e) {
       warnOnce("Cannot record the commit index " + index + " in " + file + ": " + e);
-      boolean unused = temporary.toFile().delete();
+      var _ = temporary.toFile().delete();
     }
   }
 

@@ -156,7 +156,7 @@ public final class OfflineData implements AutoCloseable {
         lastIndex = summary.index();
       }
     }
-    LogEntryProto latest = Collections.max(members, Comparator.comparing(LogEntryProto::getIndex));
+    LogEntryProto latest = Collections.max(members, Comparator.comparingLong(LogEntryProto::getIndex));
     return new Contents(raft.vote(), members(latest), snapshots, log, lastTerm, lastIndex);
   }
 

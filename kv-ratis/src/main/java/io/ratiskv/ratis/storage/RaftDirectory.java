@@ -364,7 +364,7 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     if (vote != null) {
       VoteChecksum.check(voteFile(), vote, owner.server().server());
     }
-    var unused = members();
+    var _ = members();
     List<SnapshotFile> snapshots = SnapshotFile.list(snapshots());
     // An initial member always starts with a snapshot (see NewCluster). If that is gone, it must
     // not start as if its cluster were empty.

@@ -134,7 +134,7 @@ public record RaftLog(
     long term = -1;
     SegmentScan lastScan = null;
     for (Segment segment : segments) {
-      boolean isLast = segment.equals(segments.get(segments.size() - 1));
+      boolean isLast = segment.equals(segments.getLast());
       SegmentScan scan = SegmentScan.of(segment, isLast, committed, visitor);
       if (scan.next() > segment.first()) {
         first = first < 0 ? segment.first() : first;
@@ -148,7 +148,7 @@ public record RaftLog(
     if (beforeRepair != null) {
       beforeRepair.check(log);
       if (lastScan != null) {
-        repairLast(segments.get(segments.size() - 1), lastScan, last);
+        repairLast(segments.getLast(), lastScan, last);
       }
     }
     return log;
@@ -209,7 +209,7 @@ public record RaftLog(
         }
       }
     }
-    segments.sort(Comparator.comparingLong(Segment::first).thenComparing(Segment::last));
+    segments.sort(Comparator.comparingLong(Segment::first).thenComparingLong(Segment::last));
     return segments;
   }
 

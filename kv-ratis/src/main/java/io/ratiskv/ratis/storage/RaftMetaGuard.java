@@ -143,7 +143,7 @@ public final class RaftMetaGuard implements Fatal {
       members = entry;
     }
     try {
-      var unused = restoreMembers();
+      var _ = restoreMembers();
     } catch (IOException e) {
       warn(e);
     }

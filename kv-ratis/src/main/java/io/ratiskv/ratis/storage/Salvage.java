@@ -179,7 +179,7 @@ public final class Salvage implements AutoCloseable {
     } else {
       replay = new RestoredState(raft, data.loadNewestIntact(snapshotDirectory(), scratch));
     }
-    var unused = IntactLog.read(RaftLog.segments(raft.log(), file -> {}), end(base), replay::apply);
+    var _ = IntactLog.read(RaftLog.segments(raft.log(), file -> {}), end(base), replay::apply);
     return SnapshotSource.of(replay.view());
   }
 

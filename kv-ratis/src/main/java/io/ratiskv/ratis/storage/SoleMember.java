@@ -38,7 +38,7 @@ final class SoleMember {
     }
     // The file has the last applied configuration, and the log may have a later one.
     AtomicReference<LogEntryProto> latest = new AtomicReference<>(stored);
-    var unused =
+    var _ =
         raft.readLog(
             entry -> {
               if (entry.hasConfigurationEntry() && entry.getIndex() >= stored.getIndex()) {

@@ -29,7 +29,7 @@ final class StoredMembers {
     if (!applied.hasConfigurationEntry()
         || !halves(applied).allMatch(half -> half.contains(self))) {
       AtomicReference<LogEntryProto> lastWithSelf = new AtomicReference<>(applied);
-      var unused =
+      var _ =
           raft.readLog(
               entry -> {
                 if (entry.hasConfigurationEntry() && entry.getIndex() >= applied.getIndex()) {

@@ -15,7 +15,7 @@ class PlainAppendsTest extends PlainRatis {
   @Test
   void aFollowerAcknowledgesEntriesThatItNeverAppendsIfALongerRequestIsResent() throws Exception {
     CompletableFuture<Void> disk = gate();
-    var unused = stallDisk(disk);
+    var _ = stallDisk(disk);
     start("n1");
     var original = send(entries(1, 0, 1));
 
@@ -32,7 +32,7 @@ class PlainAppendsTest extends PlainRatis {
   void withoutComposedAppendsAFollowerAcknowledgesAResentEntryBeforeItIsOnDisk() throws Exception {
     settings =
         properties -> RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(properties, false);
-    var unused = stallDisk(gate());
+    var _ = stallDisk(gate());
     start("n1");
     var original = send(entries(1, 0, 1));
 

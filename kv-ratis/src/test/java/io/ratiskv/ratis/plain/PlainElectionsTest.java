@@ -21,7 +21,7 @@ class PlainElectionsTest extends PlainRatis {
   @Test
   void aFollowerAcknowledgesAnEntryAfterItHasVotedForACandidateThatLacksIt() throws Exception {
     CompletableFuture<Void> disk = gate();
-    var unused = stallDisk(disk);
+    var _ = stallDisk(disk);
     start("n1");
     var first = send(entries(1, 0, 1));
     eventually(() -> log().getNextIndex() == 1);

@@ -182,7 +182,7 @@ abstract class PlainRatis {
     CompletableFuture<DataQueue<?>> queue = new CompletableFuture<>();
     CodeInjectionForTesting.put(
         START_LOG_WORKER,
-        (server, unused, args) -> {
+        (server, _, args) -> {
           if (RaftPeerId.valueOf("n1").equals(server)) {
             queue.complete((DataQueue<?>) args[0]);
             gate.join();
@@ -281,7 +281,7 @@ abstract class PlainRatis {
   }
 
   void write(String leader, String value) throws Exception {
-    var unused = submit(leader, RaftClientRequest.writeRequestType(), value);
+    var _ = submit(leader, RaftClientRequest.writeRequestType(), value);
   }
 
   String read(String leader) throws Exception {

@@ -27,7 +27,7 @@ class PlainSnapshotsTest extends PlainRatis {
   void aSnapshotDropsTheQueuedWritesOfEntriesThatStayInTheLog() throws Exception {
     CompletableFuture<DataQueue<?>> writes = stallDisk(gate());
     start("n1");
-    var unused = send(entries(2, 0, 9));
+    var _ = send(entries(2, 0, 9));
     eventually(() -> log().getNextIndex() == 9);
     assertThat(resultOf(writes).getNumElements()).isPositive();
 

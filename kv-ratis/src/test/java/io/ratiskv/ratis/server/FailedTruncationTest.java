@@ -32,7 +32,7 @@ class FailedTruncationTest extends ScriptedLeader {
     start(true);
     RaftServer.Division n1 = appendToABrokenSegment();
 
-    var unused = install(true);
+    var _ = install(true);
 
     assertThat(reply()).isEqualTo(Status.Code.INTERNAL);
     assertThat(RaftServers.hasLogFailed(n1)).isTrue();

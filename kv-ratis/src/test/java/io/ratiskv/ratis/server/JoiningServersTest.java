@@ -68,7 +68,7 @@ class JoiningServersTest {
         .atMost(TIMEOUT)
         .until(
             () -> {
-              var unused = servers.write(leader);
+              var _ = servers.write(leader);
               return change.isDone();
             });
     assertThatThrownBy(change::join).hasCauseInstanceOf(ReconfigurationTimeoutException.class);

@@ -91,7 +91,7 @@ class LogFilesTest extends ScriptedLeader {
             },
             task -> new Thread(task).start());
     try {
-      var unused = install(true);
+      var _ = install(true);
       await().until(() -> n1().getRaftLog().getSnapshotIndex() == 5);
       assertThat(reply()).isNotNull();
       // Each new term rolls the log, and every second one replaces the last entry first.

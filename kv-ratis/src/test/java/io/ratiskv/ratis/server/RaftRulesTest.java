@@ -45,7 +45,7 @@ class RaftRulesTest extends ScriptedLeader {
   }
 
   private void installAndAwait(InstallSnapshotRequestProto.Builder chunk) throws Exception {
-    var unused = send(chunk);
+    var _ = send(chunk);
     assertThat(reply()).isEqualTo(InstallSnapshotResult.SUCCESS);
   }
 
@@ -60,7 +60,7 @@ class RaftRulesTest extends ScriptedLeader {
     appendAndAwait(entries(1, 0, 1));
     CountDownLatch election = holdVoteRequests(2);
     startElection();
-    var unused = awaitElectionThread();
+    var _ = awaitElectionThread();
 
     // The append waits for the election thread, which waits for its votes.
     send(entries(2, 1, 1).setPreviousLog(TermIndex.valueOf(1, 0).toProto()));
@@ -134,7 +134,7 @@ class RaftRulesTest extends ScriptedLeader {
     start(true);
     appendAndAwait(entries(2, 0, 9));
 
-    var unused = install(true);
+    var _ = install(true);
 
     assertThat(reply()).isEqualTo(InstallSnapshotResult.ALREADY_INSTALLED);
     assertThat(n1().getRaftLog().getLastCommittedIndex()).isEqualTo(5);
@@ -170,7 +170,7 @@ class RaftRulesTest extends ScriptedLeader {
     start(checked);
     appendAndAwait(entries(3, 0, 9));
 
-    var unused = send(chunk(false).setLastRaftConfigurationLogEntryProto(replacement(2, 1)));
+    var _ = send(chunk(false).setLastRaftConfigurationLogEntryProto(replacement(2, 1)));
 
     assertThat(reply()).isEqualTo(InstallSnapshotResult.NOT_LEADER);
     assertThat(usesJointConfiguration()).isEqualTo(!checked);
@@ -235,7 +235,7 @@ class RaftRulesTest extends ScriptedLeader {
     start(checked, 2);
     appendAndAwait(entries(1, 0, 1));
     CountDownLatch votes = holdVoteRequests(2);
-    var unused = holdVoteRequests(3);
+    var _ = holdVoteRequests(3);
     startElection();
     RaftServer.Division n1 = n1();
     Thread election = awaitElectionThread();

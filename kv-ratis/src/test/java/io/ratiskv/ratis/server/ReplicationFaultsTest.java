@@ -182,7 +182,7 @@ class ReplicationFaultsTest extends ScriptedLeader {
     SnapshotInfo snapshot = new FileListSnapshotInfo(List.of(new FileInfo(file, null)), 1, 1);
 
     for (int transfer = 0; transfer < 10; transfer++) {
-      var unused = appender.newInstallSnapshotRequests("abandoned", snapshot).iterator().next();
+      var _ = appender.newInstallSnapshotRequests("abandoned", snapshot).iterator().next();
     }
 
     assertThat(new File("/proc/self/fd").listFiles())
@@ -282,7 +282,7 @@ class ReplicationFaultsTest extends ScriptedLeader {
     append(1, 9);
     assertThat(reply()).isEqualTo(AppendResult.SUCCESS);
     RaftServers.stallTruncations(n1(), disk);
-    var unused = install(true);
+    var _ = install(true);
     await().atMost(TIMEOUT).until(() -> n1().getRaftLog().getNextIndex() == 5);
 
     ((PeerGate) RatisInternals.get(PeerRpcType.ports(n1().getRaftServer()), "gate")).close();
@@ -303,7 +303,7 @@ class ReplicationFaultsTest extends ScriptedLeader {
     try (AutoCloseable held = log.writeLock()) {
       // Each term has its own segment, and the cache has room for one.
       for (int index = 0; index < 4; index++) {
-        var unused = log.appendEntry(entries(index + 1, index, 1).getEntries(0));
+        var _ = log.appendEntry(entries(index + 1, index, 1).getEntries(0));
       }
       await()
           .atMost(TIMEOUT)
@@ -397,7 +397,7 @@ class ReplicationFaultsTest extends ScriptedLeader {
   private Object sendChunk(String transfer, int index) throws InterruptedException {
     InstallSnapshotRequestProto.Builder chunk = chunk(false);
     chunk.getSnapshotChunkBuilder().setRequestId(transfer).setRequestIndex(index);
-    var unused = send(chunk);
+    var _ = send(chunk);
     return reply();
   }
 }

@@ -204,7 +204,7 @@ public abstract class ScriptedLeader {
     TermIndex last = requireNonNull(n1().getRaftLog().getLastEntryTermIndex());
     TermIndex leaders = TermIndex.valueOf(n1().getInfo().getCurrentTerm(), last.getIndex());
     assertThat(last).as("Ratis takes the leader's term from its last entry").isEqualTo(leaders);
-    var unused =
+    var _ =
         n1().getRaftServer()
             .startLeaderElection(
                 StartLeaderElectionRequestProto.newBuilder()
@@ -259,7 +259,7 @@ public abstract class ScriptedLeader {
     RaftLog log = servers.division(servers.running().get(0)).getRaftLog();
     append();
     await().until(() -> log.getNextIndex() == 1);
-    var unused = install(true);
+    var _ = install(true);
   }
 
   public StreamObserver<InstallSnapshotRequestProto> install(boolean isLastChunk) {

@@ -127,7 +127,7 @@ class SnapshotsTest {
             .build();
     LogEntryProto entry =
         LogEntryProto.newBuilder().setTerm(1).setIndex(index).setStateMachineLogEntry(data).build();
-    var unused =
+    var _ =
         machine.applyTransaction(
             TransactionContext.newBuilder()
                 .setStateMachine(machine)

@@ -93,7 +93,7 @@ class OfflineDataTest {
         .hasMessageContaining("absent or empty");
     // An empty directory is accepted, and no temporary directory is left next to it.
     Path empty = Files.createDirectory(temporary.resolve("empty"));
-    var unused = create(empty);
+    var _ = create(empty);
     assertThat(temporary.toFile().list()).containsExactlyInAnyOrder("new", "empty");
   }
 

@@ -82,7 +82,7 @@ class RatisRestartTest {
     Path segment = openSegment(current);
     List<LogEntryProto> entries = RatisSegment.read(segment);
     int end = RatisSegment.of(entries).end();
-    long next = entries.get(entries.size() - 1).getIndex() + 1;
+    long next = entries.getLast().getIndex() + 1;
     byte[] torn = Files.readAllBytes(segment);
     byte[] entry =
         RatisSegment.of(List.of(RatisSegment.entry(next, "not acknowledged".getBytes(UTF_8))))

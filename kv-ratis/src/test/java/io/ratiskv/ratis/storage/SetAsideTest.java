@@ -106,7 +106,7 @@ class SetAsideTest {
     }
     DataDirectory.open(root, FORMER).close();
 
-    var unused = DataDirectory.setAside(root, FORMER, NEXT, 7, true);
+    var _ = DataDirectory.setAside(root, FORMER, NEXT, 7, true);
 
     assertThat(names(aside)).containsExactlyInAnyOrderElementsOf(files);
     assertThat(aside.resolve("raft").resolve("log")).hasContent("entries");

@@ -99,7 +99,7 @@ class SmallHeapTest {
         TAKEN.add(new byte[100_000]);
       }
       try {
-        var unused = SnapshotFile.list(Path.of(arguments[0])).get(0).load();
+        var _ = SnapshotFile.list(Path.of(arguments[0])).get(0).load();
       } catch (OutOfMemoryError e) {
         System.out.println(e.getMessage());
       }

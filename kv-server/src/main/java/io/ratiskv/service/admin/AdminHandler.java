@@ -193,7 +193,7 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
   }
 
   private static <A> void respond(StreamObserver<A> out, Supplier<CompletableFuture<A>> operation) {
-    var unused =
+    var _ =
         // Call the supplier inside a stage, so that a thrown exception fails the future too.
         CompletableFuture.completedFuture(out)
             .thenCompose(begun -> operation.get())

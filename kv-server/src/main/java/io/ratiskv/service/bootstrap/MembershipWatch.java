@@ -110,7 +110,7 @@ public final class MembershipWatch implements Closeable {
   }
 
   public void start() {
-    var unused =
+    var _ =
         thread.scheduleWithFixedDelay(this::check, 0, PERIOD.toMillis(), TimeUnit.MILLISECONDS);
   }
 

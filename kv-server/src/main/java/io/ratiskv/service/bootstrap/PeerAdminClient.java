@@ -243,7 +243,7 @@ public final class PeerAdminClient {
       PeerAdminClient checked = of(new ClusterIdentity(config.cluster(), candidate.getValue()));
       try {
         // An older server reveals its cluster's name only here.
-        var unused = checked.bootstrapState(endpoint);
+        var _ = checked.bootstrapState(endpoint);
         return new Leader(endpoint, checked.members(endpoint));
       } catch (StatusRuntimeException e) {
         failures.put(endpoint, ConnectionFailures.reason(e));
@@ -255,7 +255,7 @@ public final class PeerAdminClient {
   /** Asks the leader to add a member, and waits until the member is a voter. */
   void add(Leader leader, AddMemberRequest request, Duration timeout) {
     PeerAdminClient checked = of(new ClusterIdentity(cluster.name(), leader.members.getEpoch()));
-    var unused = checked.call(leader.endpoint, timeout, stub -> stub.addMember(request));
+    var _ = checked.call(leader.endpoint, timeout, stub -> stub.addMember(request));
   }
 
   private <R> R call(

@@ -147,7 +147,7 @@ public final class Rejoin {
         }
         LOG.warn("{} cannot use its data and will try to rejoin: {}", config.id(), e.getMessage());
         if (peers.awaitLeader(config, ROUND, status).isPresent()) {
-          var unused = makeRoom(MemberNames.randomId(config.id()));
+          var _ = makeRoom(MemberNames.randomId(config.id()));
         }
       }
     }

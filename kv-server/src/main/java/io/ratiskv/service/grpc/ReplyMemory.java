@@ -144,7 +144,7 @@ public final class ReplyMemory implements ServerInterceptor, AutoCloseable {
   private synchronized void scheduleTurn() {
     if (!isTurnScheduled) {
       isTurnScheduled = true;
-      var unused = thread.schedule(this::turn, TURN_MILLIS, TimeUnit.MILLISECONDS);
+      var _ = thread.schedule(this::turn, TURN_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 

@@ -49,7 +49,7 @@ final class UploadGate extends ChannelDuplexHandler {
       Ends ends = new Ends(connection.remoteAddress(), connection.localAddress());
       UploadGate gate = new UploadGate(connection, memory);
       gates.put(ends, gate);
-      var unused = connection.closeFuture().addListener(closed -> gates.remove(ends, gate));
+      var _ = connection.closeFuture().addListener(closed -> gates.remove(ends, gate));
       connection.pipeline().addFirst(gate);
     }
 
@@ -186,7 +186,7 @@ final class UploadGate extends ChannelDuplexHandler {
           connection.remoteAddress(),
           countedBytes);
       // Closing the channel would let gRPC wait for the calls.
-      var unused = connection.pipeline().context(this).close();
+      var _ = connection.pipeline().context(this).close();
     } else if (isPaused != (state == RequestMemory.State.WAITING)) {
       isPaused = !isPaused;
       connection.config().setAutoRead(!isPaused);

@@ -117,7 +117,7 @@ final class NettyCall extends HttpCall {
 
   @Override
   public void end() {
-    var unused =
+    var _ =
         connection
             .channel
             .writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT)

@@ -44,7 +44,7 @@ final class PendingWriters {
     if (key != null) {
       key.cancel();
       // Until the next selection, the socket could neither be registered again nor be released.
-      var unused = isAnyReadable();
+      var _ = isAnyReadable();
     }
   }
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class CancelledStreamsTest {
   @Test
   void aClientPortLogsErrorsButNoWarningsAboutSingleStreams() throws ClassNotFoundException {
-    var unused = ClientPort.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null);
+    var _ = ClientPort.open(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null);
 
     Class<?> source = Class.forName("org.apache.ratis.thirdparty.io.grpc.netty.NettyServerHandler");
     Logger logger = Logger.getLogger(source.getName());

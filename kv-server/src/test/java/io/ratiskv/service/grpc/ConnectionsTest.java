@@ -111,7 +111,7 @@ class ConnectionsTest {
   private static boolean isRefused(ManagedChannel channel) {
     try {
       channel.resetConnectBackoff();
-      var unused =
+      var _ =
           AdminGrpc.newBlockingStub(channel).getStatus(GetStatusRequest.getDefaultInstance());
       throw new AssertionError("there is no such service");
     } catch (StatusRuntimeException e) {

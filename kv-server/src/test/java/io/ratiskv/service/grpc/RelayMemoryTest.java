@@ -82,7 +82,7 @@ class RelayMemoryTest {
     start(8L * RelayMemory.WINDOW_BYTES, 10_000, Integer.MAX_VALUE);
     // Two windows fit into their budget, and fewer than six into the memory.
     for (int i = 0; i < 15; i++) {
-      var unused = watch(0);
+      var _ = watch(0);
     }
     await().atMost(TIMEOUT).until(() -> cancelled.get() >= 8);
     channel.shutdownNow();
@@ -103,7 +103,7 @@ class RelayMemoryTest {
   void anUnpacedWatchThatFallsBehindPausesWithACountedWindow() throws IOException {
     // Three quarters of this memory hold two windows, but a quarter holds none.
     start(4L * RelayMemory.WINDOW_BYTES - 4, 10_000, Integer.MAX_VALUE);
-    var unused = watch(0);
+    var _ = watch(0);
     RelayMemory account = account();
     await().atMost(TIMEOUT).until(() -> account.tryPause() || cancelled.get() > 0);
     assertThat(cancelled).hasValue(0);

@@ -112,7 +112,8 @@ record ClientWrite(
 
   private ServerMessage message(Reply reply) {
     ServerMessage.Builder message = ServerMessage.newBuilder();
-    if (reply instanceof Reply.Applied applied) {
+    switch (reply) {
+case Reply.Applied applied -> {
       boolean isFull = isDiskFull.getAsBoolean();
       message.setApplied(
           BatchReply.newBuilder()
@@ -122,19 +123,19 @@ record ClientWrite(
               .setDiskFull(isFull)
               .setDiskFullReason(isFull ? diskFullReason.get() : "")
               .setUnknownFields(result(applied.result())));
-    } else if (reply instanceof Reply.Opened opened) {
-      message.setOpened(
+    }
+case Reply.Opened opened -> message.setOpened(
           SessionOpened.newBuilder()
               .setSession(opened.session())
               .setNonce(command.getOpen().getNonce()));
-    } else if (reply instanceof Reply.Closed closed) {
-      message.setClosed(SessionClosed.newBuilder().setSession(closed.session()));
-    } else {
+case Reply.Closed closed -> message.setClosed(SessionClosed.newBuilder().setSession(closed.session()));
+default -> {
       // A fence is the only other command that a client can send.
       Reply.Fenced fenced = (Reply.Fenced) reply;
       message.setFenced(
           Fenced.newBuilder().setSession(fenced.session()).setSequence(fenced.sequence()));
     }
+}
     return message.build();
   }
 

@@ -171,7 +171,7 @@ public final class Scans extends RangeCalls<Scans.Scan> {
         send(page);
         isThrottled = true;
         long delayNanos = pace.applyAsLong(System.nanoTime() - begin, requests.writes().count());
-        var unused = thread.schedule(() -> run(this::resume), delayNanos, TimeUnit.NANOSECONDS);
+        var _ = thread.schedule(() -> run(this::resume), delayNanos, TimeUnit.NANOSECONDS);
       }
     }
 

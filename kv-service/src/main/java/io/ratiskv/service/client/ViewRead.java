@@ -105,7 +105,7 @@ final class ViewRead extends RangeCalls.Call<ScanReply> {
   private void throttle(long beginNanos, Runnable next) {
     long delayNanos =
         views.pace.delayNanos(System.nanoTime() - beginNanos, views.requests.writes().count());
-    var unused = views.thread.schedule(() -> run(next), delayNanos, TimeUnit.NANOSECONDS);
+    var _ = views.thread.schedule(() -> run(next), delayNanos, TimeUnit.NANOSECONDS);
   }
 
   private void finish(ScanReply.Builder last) {

@@ -116,7 +116,7 @@ public final class Watches extends RangeCalls<Watch> {
       from.await(from.watched().position(), () -> thread.execute(this::dispatch));
     } else if (!isPollScheduled) {
       isPollScheduled = true;
-      var unused = thread.schedule(this::pollAgain, POLL_MILLIS, TimeUnit.MILLISECONDS);
+      var _ = thread.schedule(this::pollAgain, POLL_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 

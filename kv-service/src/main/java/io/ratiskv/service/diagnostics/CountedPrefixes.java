@@ -48,6 +48,6 @@ final class CountedPrefixes {
 
   void addTo(Map<ByteString, Tally> tallies) {
     keys.forEach(
-        (prefix, sum) -> tallies.computeIfAbsent(prefix, unused -> new Tally()).addCounted(sum));
+        (prefix, sum) -> tallies.computeIfAbsent(prefix, _ -> new Tally()).addCounted(sum));
   }
 }

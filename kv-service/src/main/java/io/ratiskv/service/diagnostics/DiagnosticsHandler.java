@@ -144,7 +144,7 @@ public final class DiagnosticsHandler extends DiagnosticsGrpc.DiagnosticsImplBas
         return;
       }
       if (reply == null) {
-        var unused = thread.schedule(this, pauseMillis, TimeUnit.MILLISECONDS);
+        var _ = thread.schedule(this, pauseMillis, TimeUnit.MILLISECONDS);
       } else {
         end();
         out.onNext(reply);

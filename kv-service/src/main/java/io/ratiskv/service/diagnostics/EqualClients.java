@@ -40,7 +40,7 @@ record EqualClients(ClientInfo shared, List<Client> members) {
       // A script may start a process for each request.
       boolean isGone = namesakes.getOrDefault(info.getName(), 0) == 1 && !client.isConnected();
       ClientInfo shared = isGone ? withoutProcessId(info) : info;
-      groups.computeIfAbsent(shared, unused -> new ArrayList<>(1)).add(client);
+      groups.computeIfAbsent(shared, _ -> new ArrayList<>(1)).add(client);
     }
     return groups.entrySet().stream()
         .map(group -> new EqualClients(group.getKey(), group.getValue()))

@@ -55,7 +55,7 @@ final class KeySample {
 
   private void remove(int place) {
     keyBytes -= sample.get(place).key().size();
-    sample.set(place, sample.get(sample.size() - 1));
+    sample.set(place, sample.getLast());
     sample.remove(sample.size() - 1);
   }
 
@@ -114,6 +114,6 @@ final class KeySample {
   }
 
   private static void count(Map<ByteString, Tally> tallies, ByteString name, Sampled each) {
-    tallies.computeIfAbsent(name, unused -> new Tally()).add(each.event(), each.bytes());
+    tallies.computeIfAbsent(name, _ -> new Tally()).add(each.event(), each.bytes());
   }
 }

@@ -106,7 +106,7 @@ final class AcceptedConnections {
     if (isDue(connection, nextExpiry(chain, connection.verified), now)) {
       if (!chain.isEmpty() && !verdicts.computeIfAbsent(chain, this::verify)) {
         // This bypasses the handler of HTTP/2, which would wait for all calls to end.
-        var unused = context.close();
+        var _ = context.close();
         return;
       }
       connection.removals = removals;

@@ -116,7 +116,7 @@ public final class AccessRules {
       } catch (IllegalArgumentException e) {
         throw new IllegalArgumentException("line " + (i + 1) + ": " + e.getMessage(), e);
       }
-      Rule last = rules.get(rules.size() - 1);
+      Rule last = rules.getLast();
       if (last.tail() != null) {
         linesOfNames.putIfAbsent(last.head(), i + 1);
       }

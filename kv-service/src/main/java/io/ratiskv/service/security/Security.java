@@ -96,7 +96,7 @@ public final class Security implements AutoCloseable {
           "clients need no certificate: anyone who can connect can read and modify all data. To"
               + " require certificates, specify a CA with --tls-ca");
     }
-    var unused =
+    var _ =
         security.watch.scheduleWithFixedDelay(
             security::reload, PERIOD.toMillis(), PERIOD.toMillis(), TimeUnit.MILLISECONDS);
     return security;

@@ -195,7 +195,7 @@ class ScanTest {
   void aScanEndsAtItsLimit() throws Exception {
     List<ScanReply> replies = replies(ScanRequest.newBuilder().setLimit(2));
     assertThat(keys(replies)).containsExactly("a", "b/1");
-    assertThat(replies.get(replies.size() - 1).getCount()).isEqualTo(2);
+    assertThat(replies.getLast().getCount()).isEqualTo(2);
   }
 
   @Test

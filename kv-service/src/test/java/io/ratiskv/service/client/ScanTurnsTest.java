@@ -39,7 +39,7 @@ class ScanTurnsTest {
         Command.newBuilder()
             .setOpen(OpenSession.newBuilder().setNonce(ByteString.copyFrom(new byte[16]))));
     write(Operation.Kind.PUT, 0, KEYS);
-    var unused = disk.seal(1, index);
+    var _ = disk.seal(1, index);
     write(Operation.Kind.DELETE, 1, KEYS - 1);
   }
 

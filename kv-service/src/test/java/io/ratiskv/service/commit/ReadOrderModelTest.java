@@ -350,7 +350,7 @@ class ReadOrderModelTest {
       public void serve(KvState state) {
         require(position < provenCalls, "a read was served without a proof that began after it");
         require(
-            awaited.isEmpty() || awaited.get(awaited.size() - 1).hasSucceeded,
+            awaited.isEmpty() || awaited.getLast().hasSucceeded,
             "a read overtook the write that it follows");
         require(
             postpones

@@ -161,7 +161,7 @@ public final class KvState {
         break;
       }
     }
-    var unused = Prefetch.next(store.values(), requests, 0);
+    var _ = Prefetch.next(store.values(), requests, 0);
   }
 
   /**

@@ -200,7 +200,7 @@ public record DatabaseDirectory(Path group, LongSteps steps) {
   void createEmpty() throws IOException {
     ByteArrayOutputStream empty = new ByteArrayOutputStream();
     SnapshotWriter.write(KvState.empty(0, FeatureLevel.NEWEST).view(0, -1), empty);
-    var unused = importNew("of an empty state", new ByteArrayInputStream(empty.toByteArray()));
+    var _ = importNew("of an empty state", new ByteArrayInputStream(empty.toByteArray()));
     publishNew();
   }
 
@@ -261,7 +261,7 @@ public record DatabaseDirectory(Path group, LongSteps steps) {
     try (InputStream export = openExport(state, "exporting the database")) {
       DurableFiles.write(partial, export::transferTo);
       // The database is the only copy until this file has proved intact.
-      var unused = steps.verify(partial);
+      var _ = steps.verify(partial);
       Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
     } finally {
       Files.deleteIfExists(partial);

@@ -90,7 +90,7 @@ public final class DiskSnapshots implements SnapshotStorage {
   public void init(RaftStorage storage) throws IOException {
     files.init(storage);
     database.directory().deleteLeftovers();
-    var unused = reclaiming.scheduleWithFixedDelay(this::checkSpace, 1, 1, TimeUnit.SECONDS);
+    var _ = reclaiming.scheduleWithFixedDelay(this::checkSpace, 1, 1, TimeUnit.SECONDS);
   }
 
   private void checkSpace() {

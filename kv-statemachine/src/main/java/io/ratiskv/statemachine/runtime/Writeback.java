@@ -111,7 +111,7 @@ public final class Writeback {
   public void pace(Duration atMost) throws InterruptedException {
     if (unsyncedBytes >= PACED_BYTES) {
       try {
-        var unused = latest.get(atMost.toNanos(), TimeUnit.NANOSECONDS);
+        var _ = latest.get(atMost.toNanos(), TimeUnit.NANOSECONDS);
       } catch (ExecutionException | TimeoutException e) {
         // The next check reports a failure, and the next chunk waits again.
       }
@@ -139,7 +139,7 @@ public final class Writeback {
   public void check(boolean waits) throws IOException, InterruptedException {
     try {
       if (waits || latest.isDone()) {
-        var unused = latest.get();
+        var _ = latest.get();
       }
     } catch (ExecutionException e) {
       throw new IOException("cannot sync the snapshot " + file + ": " + e.getMessage(), e);

@@ -47,7 +47,7 @@ public record SnapshotFile(Path file, long term, long index) {
       }
     }
     found.sort(
-        Comparator.comparingLong(SnapshotFile::term).thenComparing(SnapshotFile::index).reversed());
+        Comparator.comparingLong(SnapshotFile::term).thenComparingLong(SnapshotFile::index).reversed());
     return found;
   }
 

@@ -26,17 +26,16 @@ final class SimSettling {
   }
 
   void settle(SimBatch batch, SimMessage response) {
-    if (response.reply() instanceof Reply.Applied applied) {
-      acked(batch, applied);
-    } else if (response.reply() instanceof Reply.Fenced) {
-      never(batch);
-    } else if (response.reply() instanceof Reply.Refused refused) {
-      refused(batch, response, refused.code());
-    } else {
+    switch (response.reply()) {
+case Reply.Applied applied -> acked(batch, applied);
+case Reply.Fenced _ -> never(batch);
+case Reply.Refused refused -> refused(batch, response, refused.code());
+case null, default -> {
       run.require(response.refusal() != null, () -> "an answer of the wrong kind: " + response);
       batch.stopped();
       client.retarget();
     }
+}
   }
 
   private void acked(SimBatch batch, Reply.Applied applied) {

@@ -196,7 +196,7 @@ public final class BackupCommand implements Callable<Integer> {
   private SnapshotSummary write(KvAdmin admin, String endpoint) {
     DurableFiles.Content content =
         out -> {
-          var unused = stale ? admin.staleBackup(endpoint, out) : admin.backup(endpoint, out);
+          var _ = stale ? admin.staleBackup(endpoint, out) : admin.backup(endpoint, out);
         };
     try {
       return isPiped()

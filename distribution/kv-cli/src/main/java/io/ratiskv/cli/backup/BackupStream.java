@@ -48,7 +48,7 @@ final class BackupStream {
     } catch (IOException e) {
       if (!out.checkError()) {
         // The verifier closes the pipe when it finds corruption, and has the better message.
-        var unused = await(check);
+        var _ = await(check);
       }
       throw e;
     }

@@ -81,7 +81,7 @@ final class ContinuousReport {
     String tear = inventory.tear();
     List<Inventory.Range> ranges = inventory.ranges();
     if (tear != null && !ranges.isEmpty()) {
-      losses.add(Inventory.describeTear(tear, ranges.get(ranges.size() - 1).last()));
+      losses.add(Inventory.describeTear(tear, ranges.getLast().last()));
     }
     return losses;
   }

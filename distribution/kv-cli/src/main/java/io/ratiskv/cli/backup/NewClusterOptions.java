@@ -80,7 +80,7 @@ final class NewClusterOptions {
     List<Member> members = Members.parse(servers, "--servers");
     try {
       // Build the configuration that the servers will start with, only to validate it.
-      var unused = config(cluster, members, members.get(0));
+      var _ = config(cluster, members, members.get(0));
       members.forEach(member -> new ServerIdentity(cluster, member.id()));
     } catch (IllegalArgumentException e) {
       throw new CommandException(ExitCode.USAGE, String.valueOf(e.getMessage()), e);

@@ -100,7 +100,7 @@ public final class PastStates {
    * @throws CommandException if that fails
    */
   public void read(Path backup, String prefix, Shell shell, Entries entries) {
-    var unused =
+    var _ =
         OfflineReport.run(
             "the export is incomplete",
             () -> {
@@ -136,7 +136,7 @@ public final class PastStates {
       visitor = withTtls(SnapshotReader.visit(file.toString(), in, (key, value) -> {}), entries);
     }
     try (InputStream in = openFile("reading the backup", file, steps)) {
-      var unused =
+      var _ =
           SnapshotReader.visit(
               file.toString(),
               in,

@@ -235,7 +235,7 @@ public final class StatusCommand implements Callable<Integer> {
     if (!json) {
       all.addAll(otherMembers(named));
     }
-    var unused = show(all, footer);
+    var _ = show(all, footer);
     ClusterView members = ClusterView.of(all);
     return ClusterView.of(named).isHealthy()
             && !members.isLeaderStalled()

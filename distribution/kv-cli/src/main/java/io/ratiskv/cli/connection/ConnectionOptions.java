@@ -44,7 +44,7 @@ public final class ConnectionOptions {
     for (Path file : Arrays.asList(tls.authorities(), tls.certificate(), tls.key())) {
       if (file != null && !Files.isReadable(file)) {
         try {
-          var unused = Pem.text(file);
+          var _ = Pem.text(file);
         } catch (IOException e) {
           throw new CommandException(
               ExitCode.USAGE,

@@ -74,7 +74,7 @@ public final class EndpointFailures {
   /** Tells a TLS port from a proxy without a server, which also closes a plaintext connection. */
   private static boolean presentsCertificate(String endpoint) {
     try (KvAdmin probe = KvAdmin.withTimeout(PROBE_TIMEOUT, new Tls(List.of(), null, null))) {
-      var unused = probe.status(endpoint);
+      var _ = probe.status(endpoint);
       return true;
     } catch (KvException e) {
       return e.getCause() instanceof SSLHandshakeException;

@@ -276,7 +276,7 @@ public final class LeaderCalls implements AutoCloseable {
    */
   private boolean relays(String follower) {
     try {
-      var unused = checked(quick).members(follower);
+      var _ = checked(quick).members(follower);
       return true;
     } catch (KvException e) {
       return e instanceof AccessDeniedException;

@@ -122,7 +122,7 @@ public final class BackupDirectory {
 
   /** Returns the full backup from which the end of the log is restored; null if there is none. */
   @Nullable FullBackup newestBackup() {
-    return backups.isEmpty() ? null : backups.get(backups.size() - 1);
+    return backups.isEmpty() ? null : backups.getLast();
   }
 
   List<LogFile> logs() {

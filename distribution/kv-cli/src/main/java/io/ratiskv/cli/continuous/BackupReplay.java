@@ -255,7 +255,7 @@ public final class BackupReplay implements Closeable {
   /** Returns whether {@link #next} has returned null because the directory has nothing later. */
   boolean isAtEnd() {
     List<FullBackup> backups = directory.backups();
-    return log.isAtEnd() && backups.get(backups.size() - 1).index() <= state.index();
+    return log.isAtEnd() && backups.getLast().index() <= state.index();
   }
 
   /**

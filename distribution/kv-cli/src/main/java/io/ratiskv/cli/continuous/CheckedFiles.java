@@ -183,7 +183,7 @@ final class CheckedFiles {
   /** Returns whether a scanned directory has all that a copy had written before the scan. */
   boolean has(BackupDirectory scanned, LogCopy.Position position) {
     List<LogFile> files = scanned.logs();
-    Content last = files.isEmpty() ? null : logs.get(files.get(files.size() - 1).path());
+    Content last = files.isEmpty() ? null : logs.get(files.getLast().path());
     FullBackup newest = scanned.newestBackup();
     if ((last == null ? -1 : last.lastIndex()) < position.lastIndex()
         || (newest == null ? -1 : newest.index()) != position.backupIndex()) {

@@ -138,7 +138,7 @@ public final class ContinuousBackup {
   public void stop() {
     catchUp = new CatchUp(clock.nanos());
     try {
-      var unused = ended.await(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+      var _ = ended.await(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -99,7 +99,7 @@ final class FullBackups {
   /** Deletes a backup that is not published. If that fails, the next start deletes it. */
   void discard() {
     pending = null;
-    var unused = partial.toFile().delete();
+    var _ = partial.toFile().delete();
   }
 
   private void check() throws IOException {

@@ -21,7 +21,7 @@ final class HistoryBounds {
       throws IOException {
     try {
       Limit limit = Limit.of(directory, since, notes);
-      var unused = BackupReplay.newestBefore(directory, limit);
+      var _ = BackupReplay.newestBefore(directory, limit);
       return limit;
     } catch (PointException e) {
       List<FullBackup> backups = directory.backups();
@@ -52,13 +52,13 @@ final class HistoryBounds {
     if (advice == null || backups.isEmpty()) {
       return;
     }
-    List<LogFile> newest = directory.logsFrom(backups.get(backups.size() - 1).index() + 1);
+    List<LogFile> newest = directory.logsFrom(backups.getLast().index() + 1);
     List<Range> ranges = Inventory.of(directory, backups, newest, null).ranges();
     if (ranges.isEmpty()) {
       return; // The replay reports the corrupt full backups.
     }
     long first = ranges.get(0).first().version();
-    long last = ranges.get(ranges.size() - 1).last().version();
+    long last = ranges.getLast().last().version();
     if (until.number() < first || until.number() > last) {
       throw new CommandException(
           ExitCode.USAGE,

@@ -130,7 +130,7 @@ public final class Inventory {
 
   /** Returns the index of the last intact entry; -1 if there is none. */
   long lastIndex() {
-    return runs.isEmpty() ? -1 : runs.get(runs.size() - 1).last().index();
+    return runs.isEmpty() ? -1 : runs.getLast().last().index();
   }
 
   private void readLogs(List<LogFile> logs, long oldestBackupIndex) throws IOException {
@@ -202,7 +202,7 @@ public final class Inventory {
         last = new Bound(end.index(), Math.max(end.version(), first.version()), end.millis());
       }
     }
-    if (!ranges.isEmpty() && ranges.get(ranges.size() - 1).last().index() >= first.index()) {
+    if (!ranges.isEmpty() && ranges.getLast().last().index() >= first.index()) {
       // The earlier range already ends where this backup's log does.
       return;
     }

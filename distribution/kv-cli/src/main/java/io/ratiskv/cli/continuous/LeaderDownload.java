@@ -43,7 +43,7 @@ record LeaderDownload(
       return BackupFile.write(
           file,
           out -> {
-            var unused = admin.backup(endpoint, out);
+            var _ = admin.backup(endpoint, out);
           },
           new LongSteps(notes));
     } catch (IOException e) {

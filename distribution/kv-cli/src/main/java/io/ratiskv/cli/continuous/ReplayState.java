@@ -79,7 +79,7 @@ public final class ReplayState implements Closeable {
     provider.checkPath(path);
     try (Database empty = provider.open(path, Mode.CREATE, CACHE_BYTES, failure -> {});
         InputStream in = steps.read("loading the data into RocksDB", snapshot)) {
-      var unused = DiskState.importSnapshot(snapshot.toString(), in, empty);
+      var _ = DiskState.importSnapshot(snapshot.toString(), in, empty);
     }
     database = provider.open(path, Mode.READ_WRITE, CACHE_BYTES, failure -> {});
     disk = new DiskState(database);

@@ -103,8 +103,7 @@ record ValueArgument(
     }
     byte[] value;
     try {
-      // In Java 17, FileInputStream.readNBytes fails on a pipe.
-      value = new BufferedInputStream(shell.in()).readNBytes(Limits.MAX_VALUE_BYTES + 1);
+      value = shell.in().readNBytes(Limits.MAX_VALUE_BYTES + 1);
     } catch (IOException e) {
       throw new CommandException(
           ExitCode.NOT_APPLIED, "cannot read standard input: " + e.getMessage(), e);

@@ -111,7 +111,7 @@ final class ChildServers implements Servers {
   private void onExit(BiConsumer<Child, String> action) {
     children.forEach(
         (server, child) -> {
-          var unused =
+          var _ =
               child
                   .process()
                   .onExit()

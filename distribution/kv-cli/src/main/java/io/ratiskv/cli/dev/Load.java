@@ -185,7 +185,7 @@ class Load {
     // If the call is already complete, issuing the next one on this thread would recurse
     // unboundedly.
     Executor next = response.isDone() ? ForkJoinPool.commonPool() : Runnable::run;
-    var unused =
+    var _ =
         response.whenComplete(
             (completed, failure) -> {
               result.end(kind, due, nanos(), failure);
@@ -211,6 +211,6 @@ class Load {
     pacer.join(limit.toMillis() + 1);
     pacer.interrupt();
     pacer.join();
-    boolean unused = free.tryAcquire(slots, limit.toMillis(), TimeUnit.MILLISECONDS);
+    var _ = free.tryAcquire(slots, limit.toMillis(), TimeUnit.MILLISECONDS);
   }
 }

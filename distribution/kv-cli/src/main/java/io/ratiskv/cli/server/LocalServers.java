@@ -105,7 +105,7 @@ public final class LocalServers implements Servers {
   private void releaseMemoryWhenIdle() {
     IdleMemory memory = new IdleMemory(System::gc);
     long period = IdleMemory.PERIOD.toMillis();
-    var unused =
+    var _ =
         timer.scheduleWithFixedDelay(
             () -> memory.check(servers.stream().map(each -> each.server.status().now()).toList()),
             period,

@@ -175,7 +175,7 @@ record CsvRows(
     Matcher declaration = CsvDelimiter.DECLARATION.matcher(file.start());
     Reader text = file.open();
     // Skip the sep= line but not its line break, so that line numbers stay correct.
-    long unused = text.skip(declaration.lookingAt() ? declaration.end() : 0);
+    var _ = text.skip(declaration.lookingAt() ? declaration.end() : 0);
     return CsvReader.builder()
         .fieldSeparator(delimiter)
         .quoteCharacter(isQuoting() ? '"' : NO_QUOTE)

@@ -106,7 +106,7 @@ public record ImportFile(Path path, Charset charset) {
   String start() throws IOException {
     try (Reader reader = open()) {
       CharBuffer start = CharBuffer.allocate(4_096);
-      int unused = reader.read(start);
+      var _ = reader.read(start);
       return start.flip().toString();
     }
   }

@@ -41,7 +41,7 @@ public record Row(long line, byte[] key, byte[] value, long ttlMillis) {
   /** Encodes text as UTF-8, rejecting unpaired surrogates with an error for the given line. */
   static byte[] utf8(long line, String text) {
     try {
-      int unused = Utf8.encodedLength(text);
+      var _ = Utf8.encodedLength(text);
     } catch (IllegalArgumentException e) {
       throw new BadFileException(line, "the text is not valid Unicode: unpaired surrogate");
     }

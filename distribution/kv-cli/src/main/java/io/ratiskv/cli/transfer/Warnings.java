@@ -33,7 +33,7 @@ final class Warnings {
   void count(Row row, String text) {
     findings.compute(
         text,
-        (unused, first) ->
+        (_, first) ->
             first == null
                 ? new Finding("line " + row.line() + ", " + Row.describe(row.key()), 1)
                 : new Finding(first.place, first.keys + 1));

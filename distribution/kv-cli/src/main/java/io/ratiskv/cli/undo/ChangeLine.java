@@ -124,7 +124,7 @@ record ChangeLine(
 
   private static ChangeLine ofAppend(JsonFields fields, long version, long expiryMillis) {
     int appended = fields.textOrBase64("appended").length;
-    var unused = bytes(fields, "value", false, "it has \"appended\"");
+    var _ = bytes(fields, "value", false, "it has \"appended\"");
     byte[] none = bytes(fields, "previousValue", false, "it has \"appended\"");
     int length = (int) required(fields, "previousLength", Limits.MAX_VALUE_BYTES);
     return new ChangeLine(

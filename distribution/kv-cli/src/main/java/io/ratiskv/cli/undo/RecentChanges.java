@@ -89,7 +89,7 @@ record RecentChanges(Shell shell, KvClient kv, Duration timeout) {
   private boolean readHistory(
       KeyRange range, String after, long until, Map<ByteBuffer, Long> into) {
     try {
-      var unused = watch(range, after, until, into);
+      var _ = watch(range, after, until, into);
       return true;
     } catch (RefusedException e) {
       if (!e.isPositionLost()) {

@@ -91,7 +91,7 @@ final class UndoFile {
         DurableFiles.forceParent(Files.createFile(path));
       }
       if (nextId == null) {
-        var unused = send(kv, new Transaction(), "");
+        var _ = send(kv, new Transaction(), "");
       }
       write(appliedBytes, line.toString() + nextId);
       open().force(true);

@@ -124,7 +124,7 @@ class EndpointOrderTest {
             },
             (endpoint, cluster) -> {},
             callWaitsLonger);
-    var unused =
+    var _ =
         order.call(
             endpoint -> {
               called.add(endpoint);

@@ -126,7 +126,7 @@ final class Recording implements AutoCloseable {
     log.add(new CopiedEntry(1, index, data));
     state.apply(1, index, data.toByteArray(), EntryListener.NONE);
     if (copies) {
-      writer.append(EPOCH, List.of(log.get(log.size() - 1)), state.version());
+      writer.append(EPOCH, List.of(log.getLast()), state.version());
     }
   }
 

@@ -120,7 +120,7 @@ class DiagnosisTest {
             counter.put("counted/1", "v");
             var top = CompletableFuture.supplyAsync(() -> kv("top", "--time", "1s"));
             while (!top.isDone()) {
-              var unused = counter.count(KeyRange.prefix("counted/"));
+              var _ = counter.count(KeyRange.prefix("counted/"));
               viewer.read(view -> view.count(KeyRange.prefix("counted/")));
             }
             String some = " +[1-9][\\d,]*\n";
@@ -166,7 +166,7 @@ class DiagnosisTest {
           () -> {
             var top = CompletableFuture.supplyAsync(() -> kv("top", "--time", "1s"));
             while (!top.isDone()) {
-              var unused = reader.get("hot/price");
+              var _ = reader.get("hot/price");
               assertThat(writer.put("hot/price", "new", If.absent()).applied()).isFalse();
               var unusedCount = reader.scan(KeyRange.prefix("hot/")).count();
             }
@@ -242,7 +242,7 @@ class DiagnosisTest {
   @Test
   void aClientIsNamedAfterItsProcessByDefault() {
     try (KvClient kv = cluster.client().timeout(TIMEOUT).build()) {
-      var unused = kv.get("any");
+      var _ = kv.get("any");
 
       assertThat(kv("clients")).contains("\n" + ProcessHandle.current().pid() + "@");
     }

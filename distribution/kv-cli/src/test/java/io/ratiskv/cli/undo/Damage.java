@@ -152,7 +152,7 @@ final class Damage implements AutoCloseable {
     Transaction transaction = new Transaction();
     writes.forEach(
         (key, value) -> {
-          var unused = value.equals(NONE) ? transaction.delete(key) : transaction.put(key, value);
+          var _ = value.equals(NONE) ? transaction.delete(key) : transaction.put(key, value);
         });
     return kv.commit(transaction).version();
   }

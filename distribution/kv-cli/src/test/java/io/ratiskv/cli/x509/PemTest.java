@@ -88,7 +88,7 @@ class PemTest {
     public static void main(String[] files) {
       for (String file : files) {
         try {
-          var unused = Pem.text(Path.of(file));
+          var _ = Pem.text(Path.of(file));
         } catch (IOException e) {
           System.out.println(e.getMessage());
         }

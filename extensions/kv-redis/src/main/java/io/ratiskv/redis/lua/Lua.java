@@ -121,11 +121,11 @@ public final class Lua {
 
   /** Records the line that the current function executes. */
   void at(int line) {
-    stack.get(stack.size() - 1).line = line;
+    stack.getLast().line = line;
   }
 
   void tailCalled() {
-    stack.get(stack.size() - 1).isTail = true;
+    stack.getLast().isTail = true;
   }
 
   /** Returns the source position {@code level} frames up the call stack, as a message prefix. */
@@ -177,15 +177,21 @@ public final class Lua {
   }
 
   static String type(Object value) {
-    if (value instanceof Double) {
+    switch (value) {
+case Double _ -> {
       return "number";
-    } else if (value instanceof String) {
+    }
+case String _ -> {
       return "string";
-    } else if (value instanceof Boolean) {
+    }
+case Boolean _ -> {
       return "boolean";
-    } else if (value instanceof LuaTable) {
+    }
+case LuaTable _ -> {
       return "table";
     }
-    return value == NIL ? "nil" : "function";
+default -> {return value == NIL ? "nil" : "function";}
+}
+    
   }
 }

@@ -167,7 +167,7 @@ final class Operators {
       // Lua creates the key before it looks for the handler.
       table.assigning(key);
       if (handler instanceof LuaFunction) {
-        var unused = lua.call(handler, List.of(table, key, value));
+        var _ = lua.call(handler, List.of(table, key, value));
         return;
       }
       current = handler;

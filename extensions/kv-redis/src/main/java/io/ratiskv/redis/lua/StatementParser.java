@@ -321,7 +321,7 @@ final class StatementParser {
     List<Expression> targets = new ArrayList<>(List.of(expressions.suffixed()));
     if (targets.get(0) instanceof Call call) {
       return frame -> {
-        var unused = call.values(frame);
+        var _ = call.values(frame);
         return Flow.NEXT;
       };
     }

@@ -107,7 +107,7 @@ final class SharedWorkers implements Executor {
       synchronized (SharedWorkers.class) {
         timer = timers.get(0);
       }
-      var unused =
+      var _ =
           timer.scheduleWithFixedDelay(
               pauses::totalNanos,
               Pauses.INTERVAL_NANOS,

@@ -51,7 +51,7 @@ final class Ticker {
       tick.run();
     } catch (RuntimeException | Error e) {
       LOG.error("The client's periodic timer task failed", e);
-      var unused = runAt(System.nanoTime() + AFTER_FAILURE_NANOS, this::tick);
+      var _ = runAt(System.nanoTime() + AFTER_FAILURE_NANOS, this::tick);
     }
   }
 

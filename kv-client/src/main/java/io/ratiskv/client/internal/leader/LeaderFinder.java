@@ -152,7 +152,7 @@ final class LeaderFinder {
       known.sort(
           Comparator.<Endpoint, Boolean>comparing(leader::equals)
               .thenComparing(suspectUntil::containsKey)
-              .thenComparing(members::indexOf));
+              .thenComparingInt(members::indexOf));
     }
   }
 

@@ -141,7 +141,7 @@ public final class NetworkThreads {
 
   /** Runs a task once a loop has polled its connections again. Called on that loop. */
   static void afterPoll(EventLoop loop, Runnable task) {
-    var unused = loop.schedule(task, 1, TimeUnit.MILLISECONDS);
+    var _ = loop.schedule(task, 1, TimeUnit.MILLISECONDS);
   }
 
   /**
@@ -161,7 +161,7 @@ public final class NetworkThreads {
                     recover(owner, created.get(0));
                   }
                 });
-    var unused =
+    var _ =
         new NioEventLoopGroup(1, factory) {
           @Override
           protected EventLoop newChild(Executor executor, Object... args) throws Exception {
@@ -269,7 +269,7 @@ public final class NetworkThreads {
     long quietSeconds = !isOwnThread && areTerminated(last.channels.keySet(), end) ? 0 : 1;
     last.helpers.shutdown();
     for (EventLoop loop : last.loops) {
-      var unused = loop.shutdownGracefully(quietSeconds, 2 * quietSeconds, TimeUnit.SECONDS);
+      var _ = loop.shutdownGracefully(quietSeconds, 2 * quietSeconds, TimeUnit.SECONDS);
     }
     if (quietSeconds == 0) {
       awaitExit(last.threads, end);

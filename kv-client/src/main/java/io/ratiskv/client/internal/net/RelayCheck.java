@@ -64,7 +64,7 @@ final class RelayCheck extends ClientCall.Listener<ServerMessage> {
   private void schedule() {
     if (!isScheduled) {
       isScheduled = true;
-      var unused = loop.schedule(this::check, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
+      var _ = loop.schedule(this::check, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
     }
   }
 

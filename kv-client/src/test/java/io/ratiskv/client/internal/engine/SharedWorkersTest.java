@@ -72,7 +72,7 @@ class SharedWorkersTest {
   @Test
   void callbacksReturnToThePoolOnceItRunsAgain() throws Exception {
     blockAllThreads();
-    var unused = deliver();
+    var _ = deliver();
     completions.rescue();
     completions.rescue();
 

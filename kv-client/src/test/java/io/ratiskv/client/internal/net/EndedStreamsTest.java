@@ -24,7 +24,7 @@ class EndedStreamsTest {
     long later = System.nanoTime() + TimeUnit.HOURS.toNanos(1);
     assertThat(link.hasPolledSince(later)).isFalse();
 
-    var unused = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).syncUninterruptibly();
+    var _ = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).syncUninterruptibly();
     assertThat(link.hasPolledSince(later)).isTrue();
   }
 

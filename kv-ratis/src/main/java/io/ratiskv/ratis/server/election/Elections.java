@@ -88,7 +88,7 @@ public final class Elections implements Timekeeper {
     Timekeeper timer = (Timekeeper) RatisInternals.get(metrics, TIMER);
     if (!(timer instanceof Elections)) {
       checkAdapter(RatisInternals.fieldType(server, "LeaderElection", "server"));
-      var unused = Removal.of(server);
+      var _ = Removal.of(server);
       RatisInternals.set(metrics, TIMER, new Elections(server, timer, beforeLeading));
     }
   }

@@ -51,7 +51,7 @@ final class JointConsensus {
             });
     MemoizedSupplier<RaftLog> replacement = MemoizedSupplier.valueOf(() -> log);
     // Ratis rejects a supplier that has not been called.
-    var unused = replacement.get();
+    var _ = replacement.get();
     Object state = RatisInternals.get(server, "state");
     Object original = RatisInternals.get(state, "log");
     RatisInternals.set(state, "log", replacement);

@@ -47,7 +47,7 @@ public final class LogFiles {
     LogTasks tasks = new LogTasks(server.getRaftLog());
     tasks.around(LogTasks.Kind.START, () -> {}, this::findLoss);
     tasks.around(LogTasks.Kind.FINALIZE, this::checkBeforeRoll, () -> {});
-    var unused = findLoss();
+    var _ = findLoss();
   }
 
   private void checkBeforeRoll() {
@@ -69,7 +69,7 @@ public final class LogFiles {
       if (!Objects.equals(groupKey, key(group))) {
         return replaced(group);
       }
-      var unused = key(log);
+      var _ = key(log);
       return checkSegment();
     } catch (NoSuchFileException e) {
       return Optional.of(e.getFile() + " was deleted or moved");

@@ -98,7 +98,7 @@ final class PurgedSegments {
 
   private void closeAfter(Future<?> purged, List<FileChannel> segments) {
     try {
-      var unused = purged.get(PURGE_SECONDS, TimeUnit.SECONDS);
+      var _ = purged.get(PURGE_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException | TimeoutException e) {
       // Ratis logs a failure. A segment that it deletes later is freed on its own thread.
     } catch (InterruptedException e) {

@@ -84,7 +84,7 @@ public final class PeerLinks {
   private void ping(RaftServer server, RaftPeerId peer, PeerLink link) {
     long sentNanos = link.pinged();
     if (pinging.add(peer)) {
-      var unused =
+      var _ =
           PeerPing.send(server, peer)
               .thenAccept(
                   isAnswered -> {

@@ -69,7 +69,7 @@ public final class SnapshotCheck {
   /** Returns false if a later snapshot has deleted the file, which the transfer still has open. */
   private static boolean verify(SnapshotInfo snapshot) {
     try {
-      var unused =
+      var _ =
           new SnapshotFile(file(snapshot), snapshot.getTerm(), snapshot.getIndex()).check();
       return true;
     } catch (NoSuchFileException e) {
@@ -130,7 +130,7 @@ public final class SnapshotCheck {
 
     private boolean awaitBriefly(Check running) throws InterruptedException, ExecutionException {
       try {
-        var unused =
+        var _ =
             running.task().get(Timeouts.of(leader).heartbeat().toNanos(), TimeUnit.NANOSECONDS);
         return true;
       } catch (TimeoutException e) {
@@ -172,7 +172,7 @@ public final class SnapshotCheck {
       } catch (ExecutionException | IllegalStateException e) {
         if (snapshot.equals(machine.getLatestSnapshot())
             && !Thread.currentThread().isInterrupted()) {
-          var unused = machine.snapshots().request();
+          var _ = machine.snapshots().request();
           // Ratis would try again without a pause.
           LockSupport.parkNanos(Timeouts.of(leader).heartbeat().toNanos());
         }

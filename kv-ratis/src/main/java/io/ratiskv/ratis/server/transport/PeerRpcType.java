@@ -89,7 +89,7 @@ public final class PeerRpcType implements RpcType {
 
     @Override
     public void await() throws InterruptedException {
-      var unused = await(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
+      var _ = await(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
     }
 
     @Override

@@ -97,7 +97,7 @@ public final class RaftPorts implements GrpcServices.Customizer {
       GrpcConfigKeys.Admin.setPort(properties, admin.number());
     }
     Parameters parameters = new Parameters();
-    var unused = parameters.put(NAME, this, RaftPorts.class);
+    var _ = parameters.put(NAME, this, RaftPorts.class);
     GrpcConfigKeys.Server.setServicesCustomizer(parameters, this);
     PortTls credentials = own.tls();
     if (credentials != null) {

@@ -168,7 +168,7 @@ final class ToolCalls extends AdminProtocolServiceGrpc.AdminProtocolServiceImplB
         deadline == null
             ? maxMillis
             : Math.min(maxMillis, deadline.timeRemaining(TimeUnit.MILLISECONDS) / 10 * 9);
-    var unused =
+    var _ =
         CompletableFuture.completedFuture(service)
             .thenCompose(action)
             .orTimeout(millis, TimeUnit.MILLISECONDS)

@@ -58,7 +58,7 @@ class ApplyBacklogTest {
   }
 
   private void append(long term, long index, String data) {
-    var unused =
+    var _ =
         machine.startTransaction(
             LogEntryProto.newBuilder()
                 .setTerm(term)

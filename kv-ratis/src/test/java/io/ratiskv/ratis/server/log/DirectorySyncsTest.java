@@ -62,7 +62,7 @@ class DirectorySyncsTest extends ScriptedLeader {
   @Test
   void anInstalledSnapshotIsDurableBeforeTheLogThatItReplacesIsDeleted() throws Exception {
     try (Recording syncs = recordSyncs()) {
-      var unused = install(true);
+      var _ = install(true);
       assertThat(reply()).isEqualTo(InstallSnapshotResult.SUCCESS);
       await().until(() -> log.toFile().list((in, name) -> name.startsWith("log_")).length == 0);
 

@@ -96,7 +96,7 @@ class PeerChannelsTest {
         .withValue(ReplicationCalls.LINK, link)
         .run(
             () -> {
-              var unused =
+              var _ =
                   RaftServerProtocolServiceGrpc.newFutureStub(channel).requestVote(request);
             });
     return channel;

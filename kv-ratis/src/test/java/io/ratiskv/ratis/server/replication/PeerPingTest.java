@@ -31,7 +31,7 @@ class PeerPingTest extends ScriptedLeader {
           .pollInterval(Duration.ofMillis(10))
           .untilAsserted(
               () -> {
-                var unused = PeerPing.send(n1().getRaftServer(), n2.getId());
+                var _ = PeerPing.send(n1().getRaftServer(), n2.getId());
                 try (SocketChannel connection = port.accept()) {
                   attempts.addAndGet(connection == null ? 0 : 1);
                 }

@@ -141,7 +141,7 @@ class InstallFaultsTest extends ScriptedLeader {
     InstallSnapshotRequestProto.Builder request =
         part(0, SnapshotFile.name(2, index), emptyState(index), true);
     request.getSnapshotChunkBuilder().setTermIndex(TermIndex.valueOf(2, index).toProto());
-    var unused = send(request);
+    var _ = send(request);
     return reply();
   }
 

@@ -19,7 +19,7 @@ class SnapshotInstallerTest extends ScriptedLeader {
     // The sync then fails to open the directory.
     RaftServers.afterInstall(n1(), () -> group.toFile().renameTo(moved.toFile()));
 
-    var unused = send(chunk(true).setLastRaftConfigurationLogEntryProto(replacement(2, 5)));
+    var _ = send(chunk(true).setLastRaftConfigurationLogEntryProto(replacement(2, 5)));
 
     assertThat(reply()).isInstanceOf(Status.Code.class);
     Files.move(moved, group);

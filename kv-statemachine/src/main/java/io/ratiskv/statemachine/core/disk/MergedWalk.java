@@ -117,7 +117,7 @@ final class MergedWalk implements KeyWalk {
         break;
       }
       row = next;
-      var unused = take(next);
+      var _ = take(next);
       skipped++;
     }
     return skipped;

@@ -51,7 +51,7 @@ final class OldBases {
       bases.stream()
           .filter(base -> !base.isExported())
           .findFirst()
-          .orElse(bases.get(bases.size() - 1))
+          .orElse(bases.getLast())
           .revoke();
     }
   }

@@ -65,7 +65,7 @@ final class ScanGaps {
   /** Ignores the reports of all existing views, because their new rows leave the active tree. */
   synchronized void sealBegun() {
     seals++;
-    var unused = reported.removeAll();
+    var _ = reported.removeAll();
   }
 
   /** Forgets all gaps, because the sealed tombstones are now those of a {@link GapBase}. */

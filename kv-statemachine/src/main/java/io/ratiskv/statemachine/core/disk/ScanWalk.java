@@ -36,7 +36,7 @@ final class ScanWalk implements KeyWalk {
 
   @Override
   public boolean next() {
-    var unused = skipDeleted(Integer.MAX_VALUE);
+    var _ = skipDeleted(Integer.MAX_VALUE);
     Bytes row = walk.next() ? walk.row() : null;
     if (tombstones >= 2 * TOMBSTONES_PER_JUMP) {
       gaps.add(descending ? between(row, last) : between(last, row));

@@ -238,7 +238,7 @@ public final class SnapshotReader {
 
   private static void retired(SectionReader in, List<String> before) throws IOException {
     String server = new String(in.items().readByteArray(), StandardCharsets.ISO_8859_1);
-    String last = before.isEmpty() ? "" : before.get(before.size() - 1);
+    String last = before.isEmpty() ? "" : before.getLast();
     boolean isNext = before.size() < Limits.MAX_RETIRED_SERVERS && last.compareTo(server) < 0;
     try {
       EntryDecoder.checkServerId(server);

@@ -198,7 +198,7 @@ class DiskStateTest {
     client.send(put("a", "old"));
     disk.seal();
     client.send(put("a", "sealed"));
-    var unused = disk.beginSeal();
+    var _ = disk.beginSeal();
 
     client.send(append("a", "+"));
 

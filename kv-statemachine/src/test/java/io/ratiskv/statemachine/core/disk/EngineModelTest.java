@@ -68,7 +68,7 @@ class EngineModelTest {
       Bytes key = Bytes.wrap(word(random, letters, 1 + random.nextInt(6)));
       Value value = Value.of(Bytes.EMPTY, version);
       for (Values each : List.of(tree, layers)) {
-        var unused = version % 4 == 0 ? each.remove(key) : each.put(key, value);
+        var _ = version % 4 == 0 ? each.remove(key) : each.put(key, value);
       }
       Bytes prefix = Bytes.wrap(word(random, letters, 1 + random.nextInt(2)));
       Selector selector =

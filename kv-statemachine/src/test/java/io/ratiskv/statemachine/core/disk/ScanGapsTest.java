@@ -140,7 +140,7 @@ class ScanGapsTest {
   void theNextPutsOfARunMissTheGapThatTheFirstHasSplit(int step) {
     delete(0, KEYS);
     scanAll(layers.freeze());
-    var unused = layers.freeze();
+    var _ = layers.freeze();
 
     put(1_000, 1_001);
 
