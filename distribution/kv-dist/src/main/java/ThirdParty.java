@@ -228,10 +228,8 @@ final class ThirdParty {
       }
     }
     String rule = "=".repeat(100);
-    librariesByText.forEach(
-        (text, names) ->
-            out.append(
-                "\n%s\n%s\n%s\n\n%s\n".formatted(rule, String.join("\n", names), rule, text)));
+    librariesByText.forEach((text, names) ->
+        out.append("\n%s\n%s\n%s\n\n%s\n".formatted(rule, String.join("\n", names), rule, text)));
     return out.toString();
   }
 

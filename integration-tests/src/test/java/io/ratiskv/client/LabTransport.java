@@ -104,12 +104,11 @@ final class LabTransport implements Transport {
     public void send(Supplier<ClientMessage> made) {
       ClientMessage message = made.get();
       network.sent(message);
-      network.request(
-          () -> {
-            if (!cancelled && !closed) {
-              server.send(() -> message);
-            }
-          });
+      network.request(() -> {
+        if (!cancelled && !closed) {
+          server.send(() -> message);
+        }
+      });
       if (message.hasHello()) {
         hello = message;
       } else if (hello != null) {
@@ -133,12 +132,11 @@ final class LabTransport implements Transport {
       network.answered(endpoint, message);
       AtomicBoolean first = new AtomicBoolean(true);
       boolean comes =
-          network.reply(
-              () -> {
-                if (!closed) {
-                  client.onMessage(message, first.getAndSet(false) ? consumed : () -> {});
-                }
-              });
+          network.reply(() -> {
+            if (!closed) {
+              client.onMessage(message, first.getAndSet(false) ? consumed : () -> {});
+            }
+          });
       if (!comes) {
         consumed.run();
       }

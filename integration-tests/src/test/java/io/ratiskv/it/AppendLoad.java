@@ -87,11 +87,10 @@ public final class AppendLoad implements AutoCloseable {
       var _ =
           client
               .append(token.key, token.text)
-              .whenComplete(
-                  (result, failure) -> {
-                    note(token, result, failure);
-                    window.release();
-                  });
+              .whenComplete((result, failure) -> {
+                note(token, result, failure);
+                window.release();
+              });
     }
   }
 
@@ -173,12 +172,11 @@ public final class AppendLoad implements AutoCloseable {
   /** Returns each distinct failure with its count. */
   public Map<String, Integer> failures() {
     Map<String, Integer> failures = new TreeMap<>();
-    forEachToken(
-        token -> {
-          if (token.failed != null) {
-            failures.merge(String.valueOf(token.failure), 1, Integer::sum);
-          }
-        });
+    forEachToken(token -> {
+      if (token.failed != null) {
+        failures.merge(String.valueOf(token.failure), 1, Integer::sum);
+      }
+    });
     return failures;
   }
 
@@ -226,11 +224,10 @@ public final class AppendLoad implements AutoCloseable {
     assertThat(at).as("the end of the last token in %s", key).isEqualTo(value.length());
     issued.values().stream()
         .filter(token -> token.result != null)
-        .forEach(
-            token ->
-                assertThat(found.contains(token.text))
-                    .as("%s, which was acknowledged, stands in %s", token.text, key)
-                    .isTrue());
+        .forEach(token ->
+            assertThat(found.contains(token.text))
+                .as("%s, which was acknowledged, stands in %s", token.text, key)
+                .isTrue());
   }
 
   @Override

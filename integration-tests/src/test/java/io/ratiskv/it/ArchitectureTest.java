@@ -437,20 +437,17 @@ class ArchitectureTest {
             .forEach(supertype -> report(type, type.getFullName(), supertype, events));
         type.getMembers().stream()
             .filter(ArchitectureTest::isVisible)
-            .forEach(
-                member ->
-                    signature(member)
-                        .forEach(part -> report(type, member.getFullName(), part, events)));
+            .forEach(member ->
+                signature(member)
+                    .forEach(part -> report(type, member.getFullName(), part, events)));
       }
 
       private void report(JavaClass type, String where, JavaType part, ConditionEvents events) {
         part.getAllInvolvedRawTypes().stream()
             .filter(hidden)
-            .forEach(
-                exposed ->
-                    events.add(
-                        SimpleConditionEvent.violated(
-                            type, where + " exposes " + exposed.getName())));
+            .forEach(exposed ->
+                events.add(
+                    SimpleConditionEvent.violated(type, where + " exposes " + exposed.getName())));
       }
     };
   }

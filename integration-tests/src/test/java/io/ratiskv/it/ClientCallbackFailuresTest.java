@@ -119,11 +119,10 @@ class ClientCallbackFailuresTest extends CallbackFailures {
       Place<ClientCallbackFailuresTest> place, Supplier<Throwable> kind) throws Throwable {
     run(kind, () -> place.check(this), ClientCallbackFailuresTest::gauge);
 
-    kv.transact(
-        tx -> {
-          tx.put(key, "works");
-          return null;
-        });
+    kv.transact(tx -> {
+      tx.put(key, "works");
+      return null;
+    });
     assertThat(result(kv.async().get(key)).valueAsString()).isEqualTo("works");
   }
 
@@ -286,11 +285,10 @@ class ClientCallbackFailuresTest extends CallbackFailures {
     try (KvClient own = client(builder -> builder.callbackExecutor(Runnable::run))) {
       own.async()
           .callbackExecutor()
-          .execute(
-              () -> {
-                runs.incrementAndGet();
-                fail();
-              });
+          .execute(() -> {
+            runs.incrementAndGet();
+            fail();
+          });
       assertInterruptRestored();
       awaitReport();
     }
@@ -298,13 +296,11 @@ class ClientCallbackFailuresTest extends CallbackFailures {
   }
 
   private void transact() {
-    assertPassedOn(
-        () ->
-            kv.transact(
-                tx -> {
-                  tx.put(key, "v");
-                  return fail();
-                }));
+    assertPassedOn(() ->
+        kv.transact(tx -> {
+          tx.put(key, "v");
+          return fail();
+        }));
     assertThat(kv.get(key).found()).isFalse();
   }
 

@@ -73,10 +73,8 @@ class DebugLogIT {
     JvmServers servers = new JvmServers();
     servers.startTogether(
         members.stream()
-            .map(
-                each ->
-                    ServerConfig.builder("c", each.id(), members, directory.resolve(each.id()))
-                        .build())
+            .map(each ->
+                ServerConfig.builder("c", each.id(), members, directory.resolve(each.id())).build())
             .toList());
     try (KvClient kv =
             KvClient.builder()

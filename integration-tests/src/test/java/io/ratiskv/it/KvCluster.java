@@ -186,10 +186,9 @@ public final class KvCluster
   private boolean isFollowedByAll(String leader) {
     return ids().stream()
         .map(this::info)
-        .allMatch(
-            each ->
-                division(leader).getId().equals(each.getLeaderId())
-                    && each.getCurrentTerm() == info(leader).getCurrentTerm());
+        .allMatch(each ->
+            division(leader).getId().equals(each.getLeaderId())
+                && each.getCurrentTerm() == info(leader).getCurrentTerm());
   }
 
   private static TimeDuration time(Duration duration) {

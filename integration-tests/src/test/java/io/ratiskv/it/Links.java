@@ -243,8 +243,7 @@ public final class Links implements ServerInterceptor {
   }
 
   private void carry(RaftRpcRequestProto parties) {
-    var _ =
-        carry(parties.getReplyId().toStringUtf8(), parties.getRequestorId().toStringUtf8());
+    var _ = carry(parties.getReplyId().toStringUtf8(), parties.getRequestorId().toStringUtf8());
   }
 
   private boolean carry(Object to, Object from, Object... args) {

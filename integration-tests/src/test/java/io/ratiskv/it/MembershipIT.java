@@ -113,14 +113,12 @@ class MembershipIT extends RejoiningServers {
     AtomicInteger contacts = new AtomicInteger();
     running.put(
         "other",
-        withFormerClusterCheck(
-            () ->
-                KvServer.start(
-                    ServerConfig.builder(
-                            "other", reused.id(), List.of(reused), folder.resolve("other"))
-                        .build(),
-                    (reason, message, cause) -> halted.put("other", reason),
-                    sender -> contacts.incrementAndGet() > 0)));
+        withFormerClusterCheck(() ->
+            KvServer.start(
+                ServerConfig.builder("other", reused.id(), List.of(reused), folder.resolve("other"))
+                    .build(),
+                (reason, message, cause) -> halted.put("other", reason),
+                sender -> contacts.incrementAndGet() > 0)));
 
     // The leader retries about twice a second, and the server checks four times a second.
     Eventually.until(

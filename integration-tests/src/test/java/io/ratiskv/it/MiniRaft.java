@@ -31,10 +31,8 @@ final class MiniRaft extends MiniRaftCluster.RpcBase {
         RaftGroup.valueOf(
             group.getGroupId(),
             Stream.of(ids)
-                .map(
-                    id ->
-                        Member.of(
-                            id, "127.0.0.1:" + FreePorts.next(), "127.0.0.1:" + FreePorts.next()))
+                .map(id ->
+                    Member.of(id, "127.0.0.1:" + FreePorts.next(), "127.0.0.1:" + FreePorts.next()))
                 .map(member -> RatisMapping.peer(member).raftPeer())
                 .toList());
   }

@@ -126,16 +126,15 @@ final class MiniServers {
           .convertToFile(group.resolve("sm"), Long.MAX_VALUE);
     }
     SnapshotPolicy policy = Engines.snapshots(engine, snapshots);
-    raft.setStateMachineRegistry(
-        _ ->
-            new KvStateMachine(
-                policy,
-                Engines.storage(engine),
-                LongSteps.logged(),
-                this::fatal,
-                new LogWorkarounds(),
-                entry -> {},
-                () -> {}));
+    raft.setStateMachineRegistry(_ ->
+        new KvStateMachine(
+            policy,
+            Engines.storage(engine),
+            LongSteps.logged(),
+            this::fatal,
+            new LogWorkarounds(),
+            entry -> {},
+            () -> {}));
   }
 
   private void attach(String id) throws IOException {

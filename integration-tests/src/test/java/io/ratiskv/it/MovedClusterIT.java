@@ -41,11 +41,10 @@ class MovedClusterIT extends RejoiningServers {
     KvProcesses.delete(data(members.get(1)));
     start(members.get(1));
     String rejoined = ids().get(1);
-    askLeader(
-        (admin, leader) -> {
-          admin.transferLeadership(leader, rejoined);
-          return admin.members(leader);
-        });
+    askLeader((admin, leader) -> {
+      admin.transferLeadership(leader, rejoined);
+      return admin.members(leader);
+    });
     killAll();
     listenAt(members);
 

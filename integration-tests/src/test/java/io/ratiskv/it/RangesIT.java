@@ -90,14 +90,13 @@ class RangesIT {
       Transaction countAll = fill(kv);
       List<String> counters = new ArrayList<>();
       try (Stream<Entry> entries = kv.scan(SCANNED)) {
-        entries.forEach(
-            entry -> {
-              if (entry.keyAsString().endsWith("counter")) {
-                counters.add(entry.valueAsString());
-                // Increment all counters, including those that the scan has not reached yet.
-                kv.commit(countAll);
-              }
-            });
+        entries.forEach(entry -> {
+          if (entry.keyAsString().endsWith("counter")) {
+            counters.add(entry.valueAsString());
+            // Increment all counters, including those that the scan has not reached yet.
+            kv.commit(countAll);
+          }
+        });
       }
       assertThat(counters).hasSize(PAIRS).containsOnly("1");
       assertThat(kv.get("scanned/099/counter").valueAsString()).isEqualTo("" + (PAIRS + 1));

@@ -132,15 +132,14 @@ public final class RawClient implements AutoCloseable {
   /** Waits for the first matching message and removes it from the inbox. */
   ServerMessage await(String what, Predicate<ServerMessage> fits) {
     Optional<ServerMessage> message = poll(fits, Eventually.TIMEOUT);
-    return message.orElseThrow(
-        () ->
-            new AssertionError(
-                "no "
-                    + what
-                    + "; the stream "
-                    + (ended.isDone() ? "ended with " + ended.join() : "is open")
-                    + ", in the inbox: "
-                    + inbox()));
+    return message.orElseThrow(() ->
+        new AssertionError(
+            "no "
+                + what
+                + "; the stream "
+                + (ended.isDone() ? "ended with " + ended.join() : "is open")
+                + ", in the inbox: "
+                + inbox()));
   }
 
   /** Removes and returns the first matching message; empty on timeout or if the stream closes. */

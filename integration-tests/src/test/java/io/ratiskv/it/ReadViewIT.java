@@ -80,32 +80,31 @@ class ReadViewIT {
     typed.put("unchanged", 7L);
     AtomicInteger runs = new AtomicInteger();
 
-    kv.read(
-        view -> {
-          assertThat(runs.incrementAndGet()).isOne();
-          kv.deleteRange(range);
-          cluster.snapshot(leader);
-          kv.put(leader + "/new", "");
-          typed.put("a", 2L);
-          cluster.snapshot(leader);
+    kv.read(view -> {
+      assertThat(runs.incrementAndGet()).isOne();
+      kv.deleteRange(range);
+      cluster.snapshot(leader);
+      kv.put(leader + "/new", "");
+      typed.put("a", 2L);
+      cluster.snapshot(leader);
 
-          assertThat(view.map(typed).get("a")).isOne();
-          assertThat(view.get(leader + "/new").found()).isFalse();
-          assertThat(view.map(typed).get("unchanged")).isEqualTo(7);
-          assertThat(view.count(range)).isEqualTo(9);
-          assertThat(view.getAll(keys)).hasSize(9).allMatch(r -> r.valueAsString().equals(LARGE));
-          for (int limit = 1; limit <= 9; limit++) {
-            assertThat(keys(view, Scan.of(range).limit(limit))).isEqualTo(keys.subList(0, limit));
-          }
-          assertThat(keys(view, Scan.of(range).descending().after(keys.get(4))))
-              .containsExactly(keys.get(3), keys.get(2), keys.get(1), keys.get(0));
-          Stream<Integer> nested =
-              view.stream(Scan.of(range))
-                  .filter(entry -> view.get(entry.key()).version() == entry.version())
-                  .map(entry -> view.scan(Scan.of(range).after(entry.key())).size());
-          assertThat(nested).containsExactly(8, 7, 6, 5, 4, 3, 2, 1, 0);
-          return null;
-        });
+      assertThat(view.map(typed).get("a")).isOne();
+      assertThat(view.get(leader + "/new").found()).isFalse();
+      assertThat(view.map(typed).get("unchanged")).isEqualTo(7);
+      assertThat(view.count(range)).isEqualTo(9);
+      assertThat(view.getAll(keys)).hasSize(9).allMatch(r -> r.valueAsString().equals(LARGE));
+      for (int limit = 1; limit <= 9; limit++) {
+        assertThat(keys(view, Scan.of(range).limit(limit))).isEqualTo(keys.subList(0, limit));
+      }
+      assertThat(keys(view, Scan.of(range).descending().after(keys.get(4))))
+          .containsExactly(keys.get(3), keys.get(2), keys.get(1), keys.get(0));
+      Stream<Integer> nested =
+          view.stream(Scan.of(range))
+              .filter(entry -> view.get(entry.key()).version() == entry.version())
+              .map(entry -> view.scan(Scan.of(range).after(entry.key())).size());
+      assertThat(nested).containsExactly(8, 7, 6, 5, 4, 3, 2, 1, 0);
+      return null;
+    });
   }
 
   private static List<String> keys(ReadView view, Scan scan) {
@@ -129,19 +128,18 @@ class ReadViewIT {
   void theFunctionRunsAgainAfterALeaderChangeEvenIfItSwallowsTheException() {
     kv.put("moved", "old");
     String seen =
-        kv.read(
-            view -> {
-              String first = view.get("moved").valueAsString();
-              if (first.equals("old")) {
-                makeLeader(cluster.idsBut(cluster.leader()).get(0));
-                kv.put("moved", "new");
-              }
-              try {
-                return first + " " + view.get("moved").valueAsString();
-              } catch (RuntimeException e) {
-                return "swallowed";
-              }
-            });
+        kv.read(view -> {
+          String first = view.get("moved").valueAsString();
+          if (first.equals("old")) {
+            makeLeader(cluster.idsBut(cluster.leader()).get(0));
+            kv.put("moved", "new");
+          }
+          try {
+            return first + " " + view.get("moved").valueAsString();
+          } catch (RuntimeException e) {
+            return "swallowed";
+          }
+        });
     assertThat(seen).isEqualTo("new new");
   }
 
@@ -158,10 +156,9 @@ class ReadViewIT {
     whileViewsAreOpen(MAX_OPEN_VIEWS, ReadViewIT::assertThatTheLeaderHasRoomForAView);
 
     KvClient hurried = kv.withTimeout(Duration.ofMillis(200));
-    assertThatThrownBy(
-            () ->
-                hurried.read(
-                    view -> Stream.generate(() -> view.get("none")).anyMatch(GetResult::found)))
+    assertThatThrownBy(() ->
+            hurried.read(
+                view -> Stream.generate(() -> view.get("none")).anyMatch(GetResult::found)))
         .isInstanceOf(DeadlineExceededException.class)
         .hasMessageContainingAll("200 ms", "withTimeout");
   }
@@ -179,16 +176,15 @@ class ReadViewIT {
     while (!isOpen.get()) {
       try {
         kv.withTimeout(Duration.ofSeconds(2))
-            .read(
-                view -> {
-                  isOpen.set(true);
-                  if (views > 1) {
-                    whileViewsAreOpen(views - 1, task);
-                  } else {
-                    task.run();
-                  }
-                  return null;
-                });
+            .read(view -> {
+              isOpen.set(true);
+              if (views > 1) {
+                whileViewsAreOpen(views - 1, task);
+              } else {
+                task.run();
+              }
+              return null;
+            });
       } catch (DeadlineExceededException e) {
         // On a busy machine, opening the view can take longer than its short timeout.
         if (isOpen.get()) {
@@ -211,14 +207,13 @@ class ReadViewIT {
         KvClient client = i % 2 == 0 ? kv : other;
         Callable<Long> report =
             () ->
-                client.read(
-                    view -> {
-                      started.incrementAndGet();
-                      proceed.join();
-                      long nested = client.read(inner -> inner.count(range));
-                      assertThat(nested).isEqualTo(9);
-                      return view.count(range);
-                    });
+                client.read(view -> {
+                  started.incrementAndGet();
+                  proceed.join();
+                  long nested = client.read(inner -> inner.count(range));
+                  assertThat(nested).isEqualTo(9);
+                  return view.count(range);
+                });
         counts.add(threads.submit(report));
       }
       Eventually.until("the limit is reached", () -> started.get() >= 100);

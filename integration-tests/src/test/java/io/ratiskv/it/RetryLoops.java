@@ -65,10 +65,8 @@ final class RetryLoops {
   static Map<String, Predicate<KvClient>> attempts() {
     Map<String, Predicate<KvClient>> all = new TreeMap<>();
     for (var read : READS.entrySet()) {
-      WRITES.forEach(
-          (name, write) ->
-              all.put(
-                  read.getKey() + ", " + name, kv -> write.test(kv, read.getValue().apply(kv))));
+      WRITES.forEach((name, write) ->
+          all.put(read.getKey() + ", " + name, kv -> write.test(kv, read.getValue().apply(kv))));
     }
     all.put("begin with gets", kv -> beginAndCommit(kv, RetryLoops::secondGet));
     all.put("begin with a scan", kv -> beginAndCommit(kv, RetryLoops::scan));

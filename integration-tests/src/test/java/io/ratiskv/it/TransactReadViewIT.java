@@ -55,11 +55,10 @@ class TransactReadViewIT {
   @Test
   void theCommitValidatesWhatWasReadFromAReadView() {
     changeAll();
-    kv.transact(
-        tx -> {
-          tx.put("total", readAll(tx, attempts < 5 ? this::changeAll : () -> {}));
-          return null;
-        });
+    kv.transact(tx -> {
+      tx.put("total", readAll(tx, attempts < 5 ? this::changeAll : () -> {}));
+      return null;
+    });
     assertThat(kv.get("total").value()).isEqualTo(kv.get("a").value());
   }
 }

@@ -61,13 +61,12 @@ final class CounterBounds {
 
   List<Condition> conditions() {
     List<Condition> all = new ArrayList<>(size());
-    ranges.forEach(
-        (key, range) -> {
-          // Text fails every numeric condition. It is the only value that fails this one.
-          all.add(If.atLeast(Long.MIN_VALUE).of(key));
-          all.add(If.atLeast(range.least.longValueExact()).of(key));
-          all.add(If.atMost(range.most.longValueExact()).of(key));
-        });
+    ranges.forEach((key, range) -> {
+      // Text fails every numeric condition. It is the only value that fails this one.
+      all.add(If.atLeast(Long.MIN_VALUE).of(key));
+      all.add(If.atLeast(range.least.longValueExact()).of(key));
+      all.add(If.atMost(range.most.longValueExact()).of(key));
+    });
     return all;
   }
 

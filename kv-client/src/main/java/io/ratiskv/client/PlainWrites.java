@@ -165,30 +165,27 @@ final class PlainWrites {
     Sent sent = new Sent(isOtherwise);
     boolean isConditional = !isMapUpdate && parts.getWhenCount() > 0;
     Set<ByteString> addedTo = keysAddedTo(counted);
-    changes.forEach(
-        (key, operations) -> {
-          boolean inBoth = inOtherBranch.contains(key);
-          boolean isGone =
-              !inBoth
-                  && requireNonNull(reads).versionOf(key) == 0
-                  && addedTo.stream().allMatch(key::equals);
-          boolean mayRestore = isConditional && !inBoth && (isGone || addedTo.isEmpty());
-          String history = mayRestore && restores(key, operations) ? null : historyOf(key, isGone);
-          if (history == null) {
-            return;
-          }
-          if (!isConditional || isOtherwise || inBoth) {
-            throw reject(key, history);
-          }
-          sent.reject = () -> reject(key, history);
-        });
+    changes.forEach((key, operations) -> {
+      boolean inBoth = inOtherBranch.contains(key);
+      boolean isGone =
+          !inBoth
+              && requireNonNull(reads).versionOf(key) == 0
+              && addedTo.stream().allMatch(key::equals);
+      boolean mayRestore = isConditional && !inBoth && (isGone || addedTo.isEmpty());
+      String history = mayRestore && restores(key, operations) ? null : historyOf(key, isGone);
+      if (history == null) {
+        return;
+      }
+      if (!isConditional || isOtherwise || inBoth) {
+        throw reject(key, history);
+      }
+      sent.reject = () -> reject(key, history);
+    });
     long readVersion = requireNonNull(reads).version();
-    changes.forEach(
-        (key, operations) ->
-            record(
-                key,
-                new Overwrite(
-                    sent, inOtherBranch.contains(key), readVersion, operations.hashCode())));
+    changes.forEach((key, operations) ->
+        record(
+            key,
+            new Overwrite(sent, inOtherBranch.contains(key), readVersion, operations.hashCode())));
     return sent;
   }
 

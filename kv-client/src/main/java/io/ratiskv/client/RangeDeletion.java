@@ -43,17 +43,16 @@ final class RangeDeletion extends CompletableFuture<Long> {
       lock.unlock();
     }
     var _ =
-        request.whenComplete(
-            (part, failure) -> {
-              if (failure != null) {
-                completeExceptionally(
-                    failure instanceof KvException e ? e.afterDeleting(before) : failure);
-              } else if (part.isLast()) {
-                complete(before + part.keys());
-              } else {
-                next(before + part.keys());
-              }
-            });
+        request.whenComplete((part, failure) -> {
+          if (failure != null) {
+            completeExceptionally(
+                failure instanceof KvException e ? e.afterDeleting(before) : failure);
+          } else if (part.isLast()) {
+            complete(before + part.keys());
+          } else {
+            next(before + part.keys());
+          }
+        });
   }
 
   /** Cancels the request first, so that its capacity is free when any thread's cancel returns. */

@@ -25,11 +25,9 @@ public final class ClientLog {
   }
 
   private static final LogQueue QUEUE =
-      new LogQueue(
-          count ->
-              of(ClientLog.class)
-                  .warn(
-                      "The client has dropped {} log lines, because logging was too slow", count));
+      new LogQueue(count ->
+          of(ClientLog.class)
+              .warn("The client has dropped {} log lines, because logging was too slow", count));
 
   private final Destination destination;
   private final boolean mayHoldLock;

@@ -79,14 +79,13 @@ final class JsonArrivals {
     boolean losesEntry =
         before.entrySet().stream()
             .anyMatch(entry -> !after.containsKey(entry.getKey()) && hasRemoved(entry.getValue()));
-    after.forEach(
-        (name, value) -> {
-          if (losesEntry && !before.containsKey(name)) {
-            replacements.computeIfAbsent(after, same -> new ArrayList<>()).add(value);
-          } else {
-            search(before.get(name), value);
-          }
-        });
+    after.forEach((name, value) -> {
+      if (losesEntry && !before.containsKey(name)) {
+        replacements.computeIfAbsent(after, same -> new ArrayList<>()).add(value);
+      } else {
+        search(before.get(name), value);
+      }
+    });
   }
 
   private boolean hasRemoved(@Nullable Object known) {

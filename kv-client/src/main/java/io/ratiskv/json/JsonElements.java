@@ -68,12 +68,11 @@ final class JsonElements {
     count(stored, "", 1, surplus);
     count(known, "", -1, surplus);
     Set<String> converted = new HashSet<>();
-    surplus.forEach(
-        (leaf, count) -> {
-          if (count != 0) {
-            converted.add(leaf.path());
-          }
-        });
+    surplus.forEach((leaf, count) -> {
+      if (count != 0) {
+        converted.add(leaf.path());
+      }
+    });
     Map<@Nullable Object, Deque<Integer>> places = placesOf(stableParts(known, converted));
     places.values().removeIf(alike -> !areEqual(known, alike));
     List<Map<Leaf, Integer>> storedParts = stableParts(stored, converted);

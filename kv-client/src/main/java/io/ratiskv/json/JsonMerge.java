@@ -84,26 +84,24 @@ final class JsonMerge {
       return update;
     }
     Inspection inspection = inspect(updateTree, inUpdate.keySet());
-    inUpdate.forEach(
-        (object, unknown) -> {
-          if (unknown.owner().equals(inspection.classes().get(object))) {
-            unknown.values().keySet().removeIf(object::containsKey);
-            writable(object).putAll(unknown.values());
-          }
-        });
+    inUpdate.forEach((object, unknown) -> {
+      if (unknown.owner().equals(inspection.classes().get(object))) {
+        unknown.values().keySet().removeIf(object::containsKey);
+        writable(object).putAll(unknown.values());
+      }
+    });
     return trees.print(updateTree);
   }
 
   private void findCandidates(@Nullable Object stored, @Nullable Object known) {
     if (stored instanceof Map<?, ?> all && known instanceof Map<?, ?> object) {
-      all.forEach(
-          (name, value) -> {
-            if (object.containsKey(name)) {
-              findCandidates(value, object.get(name));
-            } else if (skippedNames.contains(name)) {
-              candidates.computeIfAbsent(object, same -> new LinkedHashMap<>()).put(name, value);
-            }
-          });
+      all.forEach((name, value) -> {
+        if (object.containsKey(name)) {
+          findCandidates(value, object.get(name));
+        } else if (skippedNames.contains(name)) {
+          candidates.computeIfAbsent(object, same -> new LinkedHashMap<>()).put(name, value);
+        }
+      });
     } else if (stored instanceof List<?> all && known instanceof List<?> array) {
       if (isTypeWrapper(all) && isTypeWrapper(array)) {
         findCandidates(all.get(1), array.get(1));
@@ -120,24 +118,22 @@ final class JsonMerge {
   private void confirmCandidates(Inspection known) {
     Map<Property, Integer> lost = new LinkedHashMap<>(skipped);
     known.unknown().forEach(computed -> lost.merge(computed, -1, Integer::sum));
-    candidates.forEach(
-        (object, values) -> {
-          Class<?> owner = known.classes().get(object);
-          if (owner == null) {
-            return;
-          }
-          values.keySet().removeIf(name -> !skipped.containsKey(new Property(owner, "" + name)));
-          for (Object name : values.keySet()) {
-            lost.merge(new Property(owner, "" + name), -1, Integer::sum);
-            inKnown.put(object, new Unknown(owner, values));
-          }
-        });
-    lost.forEach(
-        (property, count) -> {
-          if (count > 0) {
-            throw cannotKeep(property, "the mapper writes its object in another place or form");
-          }
-        });
+    candidates.forEach((object, values) -> {
+      Class<?> owner = known.classes().get(object);
+      if (owner == null) {
+        return;
+      }
+      values.keySet().removeIf(name -> !skipped.containsKey(new Property(owner, "" + name)));
+      for (Object name : values.keySet()) {
+        lost.merge(new Property(owner, "" + name), -1, Integer::sum);
+        inKnown.put(object, new Unknown(owner, values));
+      }
+    });
+    lost.forEach((property, count) -> {
+      if (count > 0) {
+        throw cannotKeep(property, "the mapper writes its object in another place or form");
+      }
+    });
   }
 
   /** Finds the objects of the update that succeed those with unknown properties. */
@@ -218,14 +214,13 @@ final class JsonMerge {
     inKnown.keySet().forEach(removed -> newCopies.merge(removed, 1, Integer::sum));
     countCopies(known, -1, newCopies);
     countCopies(update, 1, newCopies);
-    newCopies.forEach(
-        (removed, copies) -> {
-          if (copies > 0) {
-            throw cannotKeep(
-                requireNonNull(anyUnknownIn(removed)),
-                "the update removes its object, and adds an equal one in another place");
-          }
-        });
+    newCopies.forEach((removed, copies) -> {
+      if (copies > 0) {
+        throw cannotKeep(
+            requireNonNull(anyUnknownIn(removed)),
+            "the update removes its object, and adds an equal one in another place");
+      }
+    });
   }
 
   private static void countCopies(@Nullable Object tree, int sign, Map<Object, Integer> counts) {

@@ -89,11 +89,10 @@ class BlockingApplicationTest {
             KvClient.builder()
                 .endpoints(cluster.endpoints())
                 .tuning(Harness.LONG_TIMEOUTS)
-                .callbackExecutor(
-                    task -> {
-                      hasCallback.join();
-                      task.run();
-                    })
+                .callbackExecutor(task -> {
+                  hasCallback.join();
+                  task.run();
+                })
                 .build()) {
       CompletableFuture<String> read =
           client.async().put("k", "v").thenApply(put -> client.get("k").valueAsString());
@@ -142,13 +141,12 @@ class BlockingApplicationTest {
     CompletableFuture<Void> first =
         client
             .put("k", "first")
-            .thenRun(
-                () -> {
-                  while (!(LockSupport.getBlocker(closer) instanceof Completions)
-                      && closer.getState() != Thread.State.TERMINATED) {
-                    LockSupport.parkNanos(100_000);
-                  }
-                });
+            .thenRun(() -> {
+              while (!(LockSupport.getBlocker(closer) instanceof Completions)
+                  && closer.getState() != Thread.State.TERMINATED) {
+                LockSupport.parkNanos(100_000);
+              }
+            });
     var server = transport.welcome();
     server.open(9);
     replyOnTheTimerThread(client, server);

@@ -36,12 +36,11 @@ class BoundedIncrementTest {
     return catchThrowableOfType(
         RefusedException.class,
         () ->
-            kv.transact(
-                tx -> {
-                  attempts.incrementAndGet();
-                  function.accept(tx);
-                  return null;
-                }));
+            kv.transact(tx -> {
+              attempts.incrementAndGet();
+              function.accept(tx);
+              return null;
+            }));
   }
 
   @Test
@@ -55,21 +54,19 @@ class BoundedIncrementTest {
         };
 
     var sales =
-        Stream.generate(
-                () ->
-                    CompletableFuture.supplyAsync(
-                        () -> refusalOf(sale), task -> new Thread(task).start()))
+        Stream.generate(() ->
+                CompletableFuture.supplyAsync(
+                    () -> refusalOf(sale), task -> new Thread(task).start()))
             .limit(12)
             .toList();
 
     assertThat(sales.stream().map(CompletableFuture::join).filter(refusal -> refusal != null))
         .hasSize(7)
-        .allSatisfy(
-            refusal -> {
-              assertThat(refusal.code()).isEqualTo(Code.OUT_OF_BOUNDS);
-              assertThat(refusal.outcome()).isEqualTo(Outcome.NOT_APPLIED);
-              assertThat(refusal).hasMessageContainingAll("stock/pears", "minimum");
-            });
+        .allSatisfy(refusal -> {
+          assertThat(refusal.code()).isEqualTo(Code.OUT_OF_BOUNDS);
+          assertThat(refusal.outcome()).isEqualTo(Outcome.NOT_APPLIED);
+          assertThat(refusal).hasMessageContainingAll("stock/pears", "minimum");
+        });
     assertThat(attempts).hasValue(12);
     assertThat(kv.get("sold").valueAsString()).isEqualTo("5");
     assertThat(kv.get("stock/pears").expiresAfter()).isPresent();
@@ -81,12 +78,11 @@ class BoundedIncrementTest {
     kv.put("used", "1");
 
     RefusedException refusal =
-        refusalOf(
-            tx -> {
-              long quota = Long.parseLong(tx.get("quota").valueAsString());
-              rival.put("quota", "2", If.value("1"));
-              tx.increment("used", 1, 0, quota);
-            });
+        refusalOf(tx -> {
+          long quota = Long.parseLong(tx.get("quota").valueAsString());
+          rival.put("quota", "2", If.value("1"));
+          tx.increment("used", 1, 0, quota);
+        });
 
     assertThat(refusal).isNull();
     assertThat(kv.get("used").valueAsString()).isEqualTo("2");
@@ -139,9 +135,8 @@ class BoundedIncrementTest {
         switch (random.nextInt(9)) {
           case 0 -> {
             next.put(key, number);
-            steps.add(
-                tx ->
-                    tx.put(key, Long.toString(number), min < -4 ? Expiry.keep() : Expiry.never()));
+            steps.add(tx ->
+                tx.put(key, Long.toString(number), min < -4 ? Expiry.keep() : Expiry.never()));
           }
           case 1 -> {
             next.remove(key);

@@ -64,18 +64,16 @@ class CallListenerTest {
 
   @Test
   void aListenerThatThrowsAffectsNoCall() {
-    assertCallSucceedsWith(
-        (kind, end, nanos) -> {
-          throw new IllegalStateException("of the listener's own");
-        });
+    assertCallSucceedsWith((kind, end, nanos) -> {
+      throw new IllegalStateException("of the listener's own");
+    });
   }
 
   @Test
   void aListenerThatThrowsAnErrorAffectsNoCall() {
-    assertCallSucceedsWith(
-        (kind, end, nanos) -> {
-          throw new StackOverflowError("of the listener's own");
-        });
+    assertCallSucceedsWith((kind, end, nanos) -> {
+      throw new StackOverflowError("of the listener's own");
+    });
   }
 
   private void assertCallSucceedsWith(CallListener failing) {

@@ -71,12 +71,11 @@ class CallbackBatchingTest {
 
   @Test
   void aGroupWithNothingLeftToSendDoesNotWakeTheNetworkThread() {
-    runAsGroups(
-        () -> {
-          put("a", "b");
-          // Sends the two puts, which then stay pending.
-          kv.count(KeyRange.all());
-        });
+    runAsGroups(() -> {
+      put("a", "b");
+      // Sends the two puts, which then stay pending.
+      kv.count(KeyRange.all());
+    });
 
     assertThat(values(stream.takeBatch())).containsExactly("a", "b");
     assertThat(stream.hasNetworkTasks()).isFalse();
@@ -94,14 +93,13 @@ class CallbackBatchingTest {
 
   @Test
   void aCallbackThatAsksForARequestIdCanStillWithdrawItsWrite() {
-    runAsGroups(
-        () -> {
-          KvFuture<PutResult> withdrawn = kv.put("k", "withdrawn");
-          if (withdrawn.requestId().isEmpty()) {
-            withdrawn.cancel(false);
-          }
-          put("kept");
-        });
+    runAsGroups(() -> {
+      KvFuture<PutResult> withdrawn = kv.put("k", "withdrawn");
+      if (withdrawn.requestId().isEmpty()) {
+        withdrawn.cancel(false);
+      }
+      put("kept");
+    });
 
     assertThat(values(stream.takeBatch())).containsExactly("kept");
   }
@@ -139,13 +137,12 @@ class CallbackBatchingTest {
 
   @Test
   void aGroupThatAlternatesGetsAndPutsSendsOneBatchAndOneRead() {
-    runAsGroups(
-        () -> {
-          kv.get("i");
-          put("a");
-          kv.get("j");
-          put("b");
-        });
+    runAsGroups(() -> {
+      kv.get("i");
+      put("a");
+      kv.get("j");
+      put("b");
+    });
 
     stream.runNetworkTasks();
 

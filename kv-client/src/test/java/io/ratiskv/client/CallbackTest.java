@@ -46,11 +46,10 @@ class CallbackTest {
     ExecutorService pool = Executors.newSingleThreadExecutor(task -> new Thread(task, "mine"));
     try (AsyncKvClient client =
         Harness.scripted(transport)
-            .callbackExecutor(
-                task -> {
-                  tasks.incrementAndGet();
-                  pool.execute(task);
-                })
+            .callbackExecutor(task -> {
+              tasks.incrementAndGet();
+              pool.execute(task);
+            })
             // A timer tick could complete slow calls in a second task.
             .tuning(WITHOUT_TICKS)
             .buildAsync()) {
@@ -87,10 +86,9 @@ class CallbackTest {
   void futuresCompleteEvenIfTheExecutorRejectsTasks() {
     try (AsyncKvClient client =
         Harness.scripted(transport)
-            .callbackExecutor(
-                task -> {
-                  throw new RejectedExecutionException("full");
-                })
+            .callbackExecutor(task -> {
+              throw new RejectedExecutionException("full");
+            })
             .buildAsync()) {
       CompletableFuture<PutResult> put = client.put("k", "a");
       ScriptedTransport.Session stream = transport.welcome();
@@ -106,11 +104,10 @@ class CallbackTest {
     AtomicInteger runs = new AtomicInteger();
     try (AsyncKvClient client =
         Harness.scripted(transport)
-            .callbackExecutor(
-                task -> {
-                  queued.add(task);
-                  throw new Error("unable to create a thread");
-                })
+            .callbackExecutor(task -> {
+              queued.add(task);
+              throw new Error("unable to create a thread");
+            })
             .buildAsync()) {
       client.callbackExecutor().execute(runs::incrementAndGet);
       await().until(() -> runs.get() == 1);
@@ -200,10 +197,9 @@ class CallbackTest {
   /** Waits until the client's timer thread has run its initial tick and is idle. */
   private static void awaitFirstTick() {
     await()
-        .until(
-            () ->
-                Thread.getAllStackTraces().keySet().stream()
-                    .filter(thread -> thread.getName().matches("ratiskv-client-\\d+"))
-                    .allMatch(thread -> thread.getState() == Thread.State.TIMED_WAITING));
+        .until(() ->
+            Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().matches("ratiskv-client-\\d+"))
+                .allMatch(thread -> thread.getState() == Thread.State.TIMED_WAITING));
   }
 }

@@ -59,11 +59,10 @@ class ClassLoaderTest {
     // The JDK's ObjectMethods retains the last class loader that compared records.
     await()
         .atMost(Duration.ofSeconds(60))
-        .until(
-            () -> {
-              System.gc();
-              return loaders.stream().filter(loader -> loader.get() != null).count() <= 1;
-            });
+        .until(() -> {
+          System.gc();
+          return loaders.stream().filter(loader -> loader.get() != null).count() <= 1;
+        });
   }
 
   /** Simulates an uber-jar in which service files with the same name overwrote each other. */

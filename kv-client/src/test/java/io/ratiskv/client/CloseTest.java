@@ -148,11 +148,10 @@ class CloseTest {
 
     await()
         .pollInterval(Duration.ofMillis(1))
-        .until(
-            () -> {
-              hasWaited.compareAndSet(false, LockSupport.getBlocker(closing) instanceof Condition);
-              return !closing.isAlive();
-            });
+        .until(() -> {
+          hasWaited.compareAndSet(false, LockSupport.getBlocker(closing) instanceof Condition);
+          return !closing.isAlive();
+        });
 
     assertThat(hasWaited).isFalse();
     failure(release, ClientClosedException.class);
@@ -198,9 +197,8 @@ class CloseTest {
     client.get("k");
     client.close();
     await()
-        .until(
-            () ->
-                Thread.getAllStackTraces().keySet().stream()
-                    .noneMatch(thread -> thread.getName().startsWith("ratiskv-client-")));
+        .until(() ->
+            Thread.getAllStackTraces().keySet().stream()
+                .noneMatch(thread -> thread.getName().startsWith("ratiskv-client-")));
   }
 }

@@ -88,15 +88,14 @@ class ConditionsTest {
   @Test
   void aRetriedConditionalWriteReturnsItsOriginalResult() {
     Set<Long> lost = new HashSet<>();
-    cluster.rule(
-        message -> {
-          if (message.hasBatch() && lost.add(message.getBatch().getSequence())) {
-            // Apply the batch, but withhold its reply from the client.
-            cluster.state().answer(message);
-            return List.of(Messages.refused(message, Code.UNAVAILABLE));
-          }
-          return null;
-        });
+    cluster.rule(message -> {
+      if (message.hasBatch() && lost.add(message.getBatch().getSequence())) {
+        // Apply the batch, but withhold its reply from the client.
+        cluster.state().answer(message);
+        return List.of(Messages.refused(message, Code.UNAVAILABLE));
+      }
+      return null;
+    });
     PutResult put = client.put("k", "a", If.absent());
     assertThat(put.applied()).isTrue();
     assertThat(client.put("k", "b", If.version(put.version())).applied()).isTrue();
@@ -113,14 +112,13 @@ class ConditionsTest {
   void resolvingAConditionalWriteReflectsWhetherItsConditionHeld() {
     client.put("k", "a");
     // From now on, writes are applied but get no reply.
-    cluster.rule(
-        message -> {
-          if (message.hasBatch()) {
-            cluster.state().answer(message);
-            return List.of();
-          }
-          return null;
-        });
+    cluster.rule(message -> {
+      if (message.hasBatch()) {
+        cluster.state().answer(message);
+        return List.of();
+      }
+      return null;
+    });
     assertThat(resolved(async.put("k", "b", If.exists())))
         .isInstanceOfSatisfying(
             Resolution.Applied.class, applied -> assertThat(applied.number()).isEqualTo(1));

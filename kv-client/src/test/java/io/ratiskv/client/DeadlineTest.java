@@ -146,10 +146,9 @@ class DeadlineTest {
     stream.open(9);
     Batch batch = stream.takeBatch();
     failure(async.put("k", "v"), OverloadedException.class);
-    sent.forEach(
-        put ->
-            assertThat(failure(put, DeadlineExceededException.class).outcome())
-                .isEqualTo(Outcome.UNKNOWN));
+    sent.forEach(put ->
+        assertThat(failure(put, DeadlineExceededException.class).outcome())
+            .isEqualTo(Outcome.UNKNOWN));
     CompletableFuture<PutResult> admittedNow = async.put("k", "v");
     stream.reply(applied(batch, 10));
     stream.reply(applied(stream.takeBatch(), 11));
@@ -160,10 +159,9 @@ class DeadlineTest {
   void theBlockingClientThrowsWithTheCallersStackTrace() {
     assertThatThrownBy(() -> client.withTimeout(SHORT).put("k", "v"))
         .isInstanceOf(DeadlineExceededException.class)
-        .satisfies(
-            thrown ->
-                assertThat(thrown.getStackTrace())
-                    .anyMatch(frame -> frame.getClassName().equals(DeadlineTest.class.getName())));
+        .satisfies(thrown ->
+            assertThat(thrown.getStackTrace())
+                .anyMatch(frame -> frame.getClassName().equals(DeadlineTest.class.getName())));
   }
 
   @Test

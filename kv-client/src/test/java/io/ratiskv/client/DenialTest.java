@@ -141,16 +141,14 @@ class DenialTest {
       assertThatThrownBy(() -> kv.transact(tx -> tx.getAll("a", "admin/1")))
           .isInstanceOf(AccessDeniedException.class)
           .hasMessageContaining("reading \"admin/1\"");
-      assertThatThrownBy(
-              () ->
-                  kv.transact(
-                      tx -> {
-                        for (int i = 0; i < 50; i++) {
-                          tx.put("orders/" + i, "");
-                        }
-                        tx.put("admin/2", "");
-                        return null;
-                      }))
+      assertThatThrownBy(() ->
+              kv.transact(tx -> {
+                for (int i = 0; i < 50; i++) {
+                  tx.put("orders/" + i, "");
+                }
+                tx.put("admin/2", "");
+                return null;
+              }))
           .isInstanceOf(AccessDeniedException.class)
           .hasMessageContainingAll("\"admin/2\"", "and 41 more");
     }

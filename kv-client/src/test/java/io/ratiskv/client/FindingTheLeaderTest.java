@@ -146,11 +146,10 @@ class FindingTheLeaderTest {
       ScriptedTransport.Session stream = other.welcome();
       stream.takeRead();
       await()
-          .until(
-              () -> {
-                stream.reply(ServerMessage.getDefaultInstance());
-                return stream.isCancelled();
-              });
+          .until(() -> {
+            stream.reply(ServerMessage.getDefaultInstance());
+            return stream.isCancelled();
+          });
       answer(other.welcome(), forgotten);
     }
   }

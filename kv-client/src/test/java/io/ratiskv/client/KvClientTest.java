@@ -188,11 +188,10 @@ class KvClientTest {
   void aCallWaitsUntilThereIsALeader() {
     cluster.lead(-1);
     AtomicInteger hellos = new AtomicInteger();
-    cluster.rule(
-        message -> {
-          hellos.incrementAndGet();
-          return null;
-        });
+    cluster.rule(message -> {
+      hellos.incrementAndGet();
+      return null;
+    });
     CompletableFuture<PutResult> put = patient.async().put("k", "v");
     // A second Hello proves that the client has handled the response to the first.
     await().until(() -> hellos.get() >= 2);
@@ -216,11 +215,10 @@ class KvClientTest {
   @Test
   void aRequestIsRetriedWhenTheServerIsOverloaded() {
     AtomicInteger refusals = new AtomicInteger();
-    cluster.rule(
-        message ->
-            !message.hasHello() && refusals.incrementAndGet() % 3 != 0
-                ? List.of(Messages.refused(message, Code.OVERLOADED))
-                : null);
+    cluster.rule(message ->
+        !message.hasHello() && refusals.incrementAndGet() % 3 != 0
+            ? List.of(Messages.refused(message, Code.OVERLOADED))
+            : null);
     for (int i = 0; i < 5; i++) {
       client.append("k", i + ";");
     }
@@ -230,15 +228,14 @@ class KvClientTest {
   @Test
   void aBatchThatIsSentTwiceIsAppliedOnce() {
     AtomicInteger lost = new AtomicInteger();
-    cluster.rule(
-        message -> {
-          if (message.hasBatch() && lost.getAndIncrement() == 0) {
-            // The batch is applied, and then the server dies.
-            cluster.state().answer(message);
-            throw new IllegalStateException("the server dies");
-          }
-          return null;
-        });
+    cluster.rule(message -> {
+      if (message.hasBatch() && lost.getAndIncrement() == 0) {
+        // The batch is applied, and then the server dies.
+        cluster.state().answer(message);
+        throw new IllegalStateException("the server dies");
+      }
+      return null;
+    });
     patient.append("k", "once");
     assertThat(patient.get("k").valueAsString()).isEqualTo("once");
     assertThat(cluster.state().duplicates()).isEqualTo(1);
@@ -281,9 +278,8 @@ class KvClientTest {
             ClientMessage.KindCase.BATCH,
             ClientMessage.KindCase.READ)) {
       AtomicInteger met = new AtomicInteger();
-      cluster.rule(
-          message ->
-              message.getKindCase() == kind && met.getAndIncrement() == 0 ? List.of() : null);
+      cluster.rule(message ->
+          message.getKindCase() == kind && met.getAndIncrement() == 0 ? List.of() : null);
       try (KvClient hasty =
           KvClient.builder()
               .endpoints(cluster.endpoints())
@@ -299,18 +295,17 @@ class KvClientTest {
   @Test
   void theClientSurvivesUnexpectedMessages() {
     AtomicInteger requests = new AtomicInteger();
-    cluster.rule(
-        message -> {
-          if (message.hasHello() || requests.getAndIncrement() > 0) {
-            return null;
-          }
-          List<ServerMessage> responses = new ArrayList<>();
-          responses.add(ServerMessage.getDefaultInstance());
-          responses.add(Messages.opened(ByteString.EMPTY, 0));
-          responses.add(Messages.welcomeWithoutLeader());
-          responses.addAll(cluster.state().answer(message));
-          return responses;
-        });
+    cluster.rule(message -> {
+      if (message.hasHello() || requests.getAndIncrement() > 0) {
+        return null;
+      }
+      List<ServerMessage> responses = new ArrayList<>();
+      responses.add(ServerMessage.getDefaultInstance());
+      responses.add(Messages.opened(ByteString.EMPTY, 0));
+      responses.add(Messages.welcomeWithoutLeader());
+      responses.addAll(cluster.state().answer(message));
+      return responses;
+    });
 
     client.put("k", "v");
 
@@ -334,15 +329,14 @@ class KvClientTest {
   void closingTheClientClosesItsSession() {
     // Close waits at most a second for the response, so retry if the servers were slower.
     await()
-        .until(
-            () -> {
-              cluster.state().expireSessions();
-              try (KvClient other = KvClient.builder().endpoints(cluster.endpoints()).build()) {
-                other.put("k", "v");
-                assertThat(cluster.state().sessionCount()).isEqualTo(1);
-              }
-              return cluster.state().sessionCount() == 0;
-            });
+        .until(() -> {
+          cluster.state().expireSessions();
+          try (KvClient other = KvClient.builder().endpoints(cluster.endpoints()).build()) {
+            other.put("k", "v");
+            assertThat(cluster.state().sessionCount()).isEqualTo(1);
+          }
+          return cluster.state().sessionCount() == 0;
+        });
   }
 
   @Test

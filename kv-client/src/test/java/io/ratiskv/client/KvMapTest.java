@@ -37,14 +37,13 @@ class KvMapTest {
     List<CompletableFuture<List<Long>>> threads =
         IntStream.range(0, 8)
             .mapToObj(i -> maps.get(i % 2))
-            .map(
-                map ->
-                    CompletableFuture.supplyAsync(
-                        () ->
-                            IntStream.range(0, 25)
-                                .mapToObj(i -> map.merge("page", 1L, Long::sum))
-                                .toList(),
-                        task -> new Thread(task).start()))
+            .map(map ->
+                CompletableFuture.supplyAsync(
+                    () ->
+                        IntStream.range(0, 25)
+                            .mapToObj(i -> map.merge("page", 1L, Long::sum))
+                            .toList(),
+                    task -> new Thread(task).start()))
             .toList();
     assertThat(threads.stream().flatMap(thread -> thread.join().stream()))
         .hasSize(200)
@@ -57,16 +56,15 @@ class KvMapTest {
     KvMap<String, Long> map = numbers(kv, "failover/");
     map.set("n", 1L);
     AtomicInteger calls = new AtomicInteger();
-    CLUSTER.rule(
-        message -> {
-          if (!message.hasBatch()) {
-            return null;
-          }
-          CLUSTER.rule(next -> null);
-          var unusedReply = CLUSTER.state().answer(message);
-          CLUSTER.lead(1);
-          return List.of(Messages.refused(message, io.ratiskv.protocol.v1.Code.NOT_LEADER));
-        });
+    CLUSTER.rule(message -> {
+      if (!message.hasBatch()) {
+        return null;
+      }
+      CLUSTER.rule(next -> null);
+      var unusedReply = CLUSTER.state().answer(message);
+      CLUSTER.lead(1);
+      return List.of(Messages.refused(message, io.ratiskv.protocol.v1.Code.NOT_LEADER));
+    });
     assertThat(map.compute("n", (key, old) -> old + calls.incrementAndGet())).isEqualTo(2);
     assertThat(map.get("n")).isEqualTo(2);
     assertThat(calls).hasValue(1);
@@ -77,14 +75,13 @@ class KvMapTest {
     KvMap<String, Long> rival = numbers(kv, "contended/");
     rival.set("n", 0L);
     KvMap<String, Long> map = numbers(kv.withTimeout(Duration.ofMillis(300)), "contended/");
-    assertThatThrownBy(
-            () ->
-                map.compute(
-                    "n",
-                    (key, old) -> {
-                      rival.set("n", 0L);
-                      return 7L;
-                    }))
+    assertThatThrownBy(() ->
+            map.compute(
+                "n",
+                (key, old) -> {
+                  rival.set("n", 0L);
+                  return 7L;
+                }))
         .isInstanceOf(DeadlineExceededException.class);
     assertThat(rival.get("n")).isZero();
   }
@@ -274,23 +271,21 @@ class KvMapTest {
   void bulkMethodsRetryEntriesThatChangedConcurrently() {
     KvMap<String, Long> map = numbers(kv, "racing/");
     map.putAll(Map.of("a", 1L, "b", 2L, "c", 3L, "d", 4L));
-    map.replaceAll(
-        (key, value) -> {
-          if (key.equals("d")) {
-            map.set("b", 7L);
-            map.delete("c");
-          }
-          return 10 * value;
-        });
+    map.replaceAll((key, value) -> {
+      if (key.equals("d")) {
+        map.set("b", 7L);
+        map.delete("c");
+      }
+      return 10 * value;
+    });
     assertThat(map).containsOnly(Map.entry("a", 10L), Map.entry("b", 70L), Map.entry("d", 40L));
     map.values()
-        .removeIf(
-            value -> {
-              if (value == 40) {
-                map.set("a", 5L);
-              }
-              return value >= 10;
-            });
+        .removeIf(value -> {
+          if (value == 40) {
+            map.set("a", 5L);
+          }
+          return value >= 10;
+        });
     assertThat(map).containsOnly(Map.entry("a", 5L));
   }
 

@@ -45,11 +45,10 @@ class LargeReadsTest {
     assertThat(result(large))
         .hasSize(5)
         .allMatch(GetResult::found)
-        .allSatisfy(
-            one ->
-                assertThatThrownBy(one::value)
-                    .isInstanceOf(OverloadedException.class)
-                    .hasMessageContaining("take 1200000 bytes, limit 1048576"));
+        .allSatisfy(one ->
+            assertThatThrownBy(one::value)
+                .isInstanceOf(OverloadedException.class)
+                .hasMessageContaining("take 1200000 bytes, limit 1048576"));
     assertThat(result(after)).map(one -> one.value().length).containsExactly(600_000, 600_000);
   }
 
@@ -63,11 +62,10 @@ class LargeReadsTest {
     stream.reply(found(read, 0, PAGE));
 
     await()
-        .until(
-            () -> {
-              System.gc();
-              return first.get() == null;
-            });
+        .until(() -> {
+          System.gc();
+          return first.get() == null;
+        });
     stream.reply(found(read, 1, PAGE));
     assertThat(result(second).value()).hasSize(600_000);
   }

@@ -89,8 +89,7 @@ final class LossyTransport implements Transport {
       if (!thread.isShutdown()) {
         try {
           direction.add(arrival);
-          var _ =
-              thread.schedule(() -> direction.remove().run(), micros, TimeUnit.MICROSECONDS);
+          var _ = thread.schedule(() -> direction.remove().run(), micros, TimeUnit.MICROSECONDS);
         } catch (java.util.concurrent.RejectedExecutionException e) {
           // The test has finished and closed the transport.
         }
@@ -131,16 +130,15 @@ final class LossyTransport implements Transport {
         broken = true;
         listener.onClosed(new Failure(Failure.Kind.UNAVAILABLE, "broken by chance"));
       }
-      replies.forEach(
-          reply ->
-              deliver(
-                  () -> {
-                    // Replies may still arrive after the stream was broken or cancelled.
-                    if (!broken || roll(2) == 0) {
-                      listener.onMessage(reply, () -> {});
-                    }
-                  },
-                  answers));
+      replies.forEach(reply ->
+          deliver(
+              () -> {
+                // Replies may still arrive after the stream was broken or cancelled.
+                if (!broken || roll(2) == 0) {
+                  listener.onMessage(reply, () -> {});
+                }
+              },
+              answers));
     }
 
     private List<ServerMessage> answer(ClientMessage message) {

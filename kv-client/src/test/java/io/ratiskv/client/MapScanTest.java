@@ -88,11 +88,10 @@ class MapScanTest {
             assertThat(scan.limit(limit).count()).as("seed %d", seed).isEqualTo(page.size());
           };
       check.accept(orders.select(customer));
-      kv.transact(
-          tx -> {
-            check.accept(tx.map(orders).select(customer));
-            return null;
-          });
+      kv.transact(tx -> {
+        check.accept(tx.map(orders).select(customer));
+        return null;
+      });
     }
   }
 
@@ -190,17 +189,16 @@ class MapScanTest {
 
   private int attemptsDuringAWrite(KvMap<Order, String> orders, Order written) {
     AtomicInteger attempts = new AtomicInteger();
-    return kv.transact(
-        tx -> {
-          Order newest = tx.map(orders).select("ann").descending().first().orElseThrow().getKey();
-          if (attempts.incrementAndGet() == 1) {
-            CompletableFuture.runAsync(
-                    () -> orders.set(written, "changed"), task -> new Thread(task).start())
-                .join();
-          }
-          tx.put("newest-seen", Long.toString(newest.number()));
-          return attempts.get();
-        });
+    return kv.transact(tx -> {
+      Order newest = tx.map(orders).select("ann").descending().first().orElseThrow().getKey();
+      if (attempts.incrementAndGet() == 1) {
+        CompletableFuture.runAsync(
+                () -> orders.set(written, "changed"), task -> new Thread(task).start())
+            .join();
+      }
+      tx.put("newest-seen", Long.toString(newest.number()));
+      return attempts.get();
+    });
   }
 
   @Test
@@ -208,21 +206,19 @@ class MapScanTest {
     var names = map("names/", Codec.strings(), List.of("anna"));
     var items = map("items/", Codec.ordered(Long.class), List.of(1L));
     AtomicInteger reads = new AtomicInteger();
-    CLUSTER.rule(
-        message -> {
-          reads.addAndGet(
-              message.hasRead() && message.toString().matches("(?s).*(names|items)/.*") ? 1 : 0);
-          return null;
-        });
+    CLUSTER.rule(message -> {
+      reads.addAndGet(
+          message.hasRead() && message.toString().matches("(?s).*(names|items)/.*") ? 1 : 0);
+      return null;
+    });
 
     Fetched rows =
-        kv.transact(
-            tx -> {
-              Fetched fetched = tx.fetch(names.key("anna"), items.keys(List.of(1L, 2L, 1L)));
-              assertThat(tx.map(items).get(1L)).isEqualTo("value");
-              assertThat(tx.map(items).get(2L)).isNull();
-              return fetched;
-            });
+        kv.transact(tx -> {
+          Fetched fetched = tx.fetch(names.key("anna"), items.keys(List.of(1L, 2L, 1L)));
+          assertThat(tx.map(items).get(1L)).isEqualTo("value");
+          assertThat(tx.map(items).get(2L)).isNull();
+          return fetched;
+        });
 
     assertThat(reads).hasValue(1);
     assertThat(rows.get(names, "anna")).isEqualTo("value");

@@ -59,11 +59,10 @@ class MapUpdatesTest {
   }
 
   private static void transact(Consumer<Tx> function) {
-    KV.transact(
-        tx -> {
-          function.accept(tx);
-          return true;
-        });
+    KV.transact(tx -> {
+      function.accept(tx);
+      return true;
+    });
   }
 
   private List<Runnable> updates() {
@@ -104,11 +103,10 @@ class MapUpdatesTest {
             putAfter(tx -> tx.map(old).scan()),
             putAfter(tx -> tx.fetch(old.key("a"))),
             putAfter(tx -> tx.map(old).put("a", requireNonNull(tx.map(old).get("a")))),
-            putAfter(
-                tx -> {
-                  tx.map(old).scan();
-                  tx.map(old).count();
-                }),
+            putAfter(tx -> {
+              tx.map(old).scan();
+              tx.map(old).count();
+            }),
             () -> {
               try (OpenTx tx = KV.begin()) {
                 tx.map(old).put("a", new Old(requireNonNull(tx.map(old).get("a")).credit() + 1));
@@ -126,11 +124,10 @@ class MapUpdatesTest {
             () -> old.set("a", six),
             () -> old.putAll(Map.of("a", six)),
             putAfter(tx -> {}),
-            putAfter(
-                tx -> {
-                  tx.map(old).get("a");
-                  tx.map(old).delete("a");
-                })),
+            putAfter(tx -> {
+              tx.map(old).get("a");
+              tx.map(old).delete("a");
+            })),
         null,
         false);
   }
@@ -153,11 +150,10 @@ class MapUpdatesTest {
         List.<BiConsumer<TxMap<String, Long>, String>>of(
             (map, key) -> map.increment(key, 10), (map, key) -> map.append(key, 1L))) {
       counts.withExpiry(HOUR).putAll(Map.of("kept", 1L, "removed", 1L));
-      transact(
-          tx -> {
-            write.accept(tx.map(counts), "kept");
-            write.accept(tx.map(counts.withExpiry(Expiry.never())), "removed");
-          });
+      transact(tx -> {
+        write.accept(tx.map(counts), "kept");
+        write.accept(tx.map(counts.withExpiry(Expiry.never())), "removed");
+      });
       assertThat(counts.values()).containsExactly(11L, 11L);
       assertThat(counts.expiresAfter("kept")).isPresent();
       assertThat(counts.expiresAfter("removed")).isEmpty();

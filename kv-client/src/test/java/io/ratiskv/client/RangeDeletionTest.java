@@ -27,11 +27,10 @@ class RangeDeletionTest {
       kv.commit(puts);
     }
     AtomicInteger steps = new AtomicInteger();
-    cluster.rule(
-        message ->
-            message.hasBatch() && steps.incrementAndGet() == failingStep
-                ? List.of(Messages.refused(message, Code.DENIED))
-                : null);
+    cluster.rule(message ->
+        message.hasBatch() && steps.incrementAndGet() == failingStep
+            ? List.of(Messages.refused(message, Code.DENIED))
+            : null);
 
     Throwable thrown =
         isAsync

@@ -108,20 +108,18 @@ class ScanTest {
     try (Stream<Entry> entries = client.scan(KeyRange.of("b", "c"))) {
       assertThat(entries)
           .singleElement()
-          .satisfies(
-              entry -> {
-                assertThat(entry.valueAsString()).isEqualTo("value of b");
-                assertThat(entry.version()).isEqualTo(version);
-              });
+          .satisfies(entry -> {
+            assertThat(entry.valueAsString()).isEqualTo("value of b");
+            assertThat(entry.version()).isEqualTo(version);
+          });
     }
     try (Stream<Entry> entries = client.scan(Scan.of(KeyRange.of("b", "c")).keysOnly())) {
       assertThat(entries)
           .singleElement()
-          .satisfies(
-              entry -> {
-                assertThat(entry.value()).isEmpty();
-                assertThat(entry.version()).isEqualTo(version);
-              });
+          .satisfies(entry -> {
+            assertThat(entry.value()).isEmpty();
+            assertThat(entry.version()).isEqualTo(version);
+          });
     }
   }
 

@@ -49,10 +49,9 @@ class SharedThreadsTest {
   }
 
   private static Thread timerOf(AsyncKvClient client) {
-    return threadOf(
-        task -> {
-          var _ = client.calls().engine().runAt(System.nanoTime(), task);
-        });
+    return threadOf(task -> {
+      var _ = client.calls().engine().runAt(System.nanoTime(), task);
+    });
   }
 
   @Test
@@ -127,11 +126,10 @@ class SharedThreadsTest {
     WeakReference<Engine> closed = closeAClientWithALostLease();
 
     await()
-        .until(
-            () -> {
-              System.gc();
-              return closed.refersTo(null);
-            });
+        .until(() -> {
+          System.gc();
+          return closed.refersTo(null);
+        });
     clients.forEach(each -> failure(each.get("k"), DeadlineExceededException.class));
   }
 

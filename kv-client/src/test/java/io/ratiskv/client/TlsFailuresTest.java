@@ -34,10 +34,9 @@ class TlsFailuresTest {
       try (KvClient client = KvClient.builder().endpoints(endpoint).timeout(timeout).build()) {
         // The first connection attempt may take longer than the timeout, so retry.
         await()
-            .untilAsserted(
-                () ->
-                    assertThatThrownBy(() -> client.get("k"))
-                        .hasMessageContaining("If it expects TLS"));
+            .untilAsserted(() ->
+                assertThatThrownBy(() -> client.get("k"))
+                    .hasMessageContaining("If it expects TLS"));
       }
       try (KvAdmin admin = KvAdmin.withTimeout(Duration.ofSeconds(10))) {
         assertThatThrownBy(() -> admin.status(endpoint))

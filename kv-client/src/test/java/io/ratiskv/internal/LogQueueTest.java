@@ -39,10 +39,9 @@ class LogQueueTest {
   void linesAreWrittenAfterAnAppenderHasThrownACheckedException() {
     LogQueue queue = new LogQueue(dropped -> {});
     CompletableFuture<Void> written = new CompletableFuture<>();
-    queue.add(
-        () -> {
-          throw raise(new IOException("expected by the test"));
-        });
+    queue.add(() -> {
+      throw raise(new IOException("expected by the test"));
+    });
     queue.add(() -> written.complete(null));
 
     assertThat(written).succeedsWithin(Duration.ofSeconds(15));
@@ -82,11 +81,10 @@ class LogQueueTest {
     WeakReference<LogQueue> queue = usedQueue();
 
     await()
-        .until(
-            () -> {
-              System.gc();
-              return queue.refersTo(null);
-            });
+        .until(() -> {
+          System.gc();
+          return queue.refersTo(null);
+        });
   }
 
   private static WeakReference<LogQueue> usedQueue() {

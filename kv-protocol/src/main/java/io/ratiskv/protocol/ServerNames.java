@@ -146,12 +146,11 @@ public final class ServerNames {
     public void refresh() {
       Listener2 out = Objects.requireNonNull(listener, "not started");
       if (isResolving.compareAndSet(false, true)) {
-        executor.execute(
-            () -> {
-              StatusOr<List<EquivalentAddressGroup>> found = find();
-              isResolving.set(false);
-              out.onResult(result.toBuilder().setAddressesOrError(found).build());
-            });
+        executor.execute(() -> {
+          StatusOr<List<EquivalentAddressGroup>> found = find();
+          isResolving.set(false);
+          out.onResult(result.toBuilder().setAddressesOrError(found).build());
+        });
       }
     }
 

@@ -191,11 +191,10 @@ class RatisInternalsTest {
             .map(field -> field.getName() + ":" + field.getType().getSimpleName());
     Stream<String> methods =
         Arrays.stream(type.getDeclaredMethods())
-            .map(
-                method ->
-                    Arrays.stream(method.getParameterTypes())
-                        .map(Class::getSimpleName)
-                        .collect(joining(",", method.getName() + "(", ")")));
+            .map(method ->
+                Arrays.stream(method.getParameterTypes())
+                    .map(Class::getSimpleName)
+                    .collect(joining(",", method.getName() + "(", ")")));
     return Stream.concat(Stream.of(type.getSimpleName()), Stream.concat(fields, methods));
   }
 }

@@ -143,12 +143,11 @@ public final class KvServer implements AutoCloseable {
         ServerContext.open(config, deployment, fatal, TestHooks.of(isReachable), status);
     AtomicBoolean isStarting = new AtomicBoolean(true);
     LongSteps steps =
-        LongSteps.logged(
-            line -> {
-              if (isStarting.get()) {
-                context.status().accept(line);
-              }
-            });
+        LongSteps.logged(line -> {
+          if (isStarting.get()) {
+            context.status().accept(line);
+          }
+        });
     KvServer server = null;
     try {
       Rejoin rejoin = Rejoin.automatic(config, context.security(), context.status());

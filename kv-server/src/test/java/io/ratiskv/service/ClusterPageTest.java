@@ -59,11 +59,10 @@ class ClusterPageTest {
     assertThat(otherEpoch).isNotEqualTo(epoch);
     await()
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertThat(page())
-                    .contains(Long.toString(epoch), Long.toString(otherEpoch))
-                    .doesNotContain("does not respond"));
+        .untilAsserted(() ->
+            assertThat(page())
+                .contains(Long.toString(epoch), Long.toString(otherEpoch))
+                .doesNotContain("does not respond"));
   }
 
   private ServerConfig.Builder config(String id, List<Member> members) {

@@ -143,35 +143,30 @@ class KvServerTest {
             throw new IllegalStateException("expected by the test");
           }
         };
-    var _ =
-        server.status().raft().submit(new EntryMessage(LogEntry.getDefaultInstance(), failing));
+    var _ = server.status().raft().submit(new EntryMessage(LogEntry.getDefaultInstance(), failing));
     assertThat(failed.get(60, TimeUnit.SECONDS)).isEqualTo(Fatal.Reason.APPLY_FAILED);
 
     FutureTask<Boolean> kill =
-        new FutureTask<>(
-            () -> {
-              server.kill();
-              return true;
-            });
+        new FutureTask<>(() -> {
+          server.kill();
+          return true;
+        });
     new Thread(kill).start();
     await()
-        .until(
-            () ->
-                Thread.getAllStackTraces().values().stream()
-                    .flatMap(Arrays::stream)
-                    .anyMatch(frame -> frame.getMethodName().equals("stopAndJoin")));
+        .until(() ->
+            Thread.getAllStackTraces().values().stream()
+                .flatMap(Arrays::stream)
+                .anyMatch(frame -> frame.getMethodName().equals("stopAndJoin")));
     mayReturn.complete(null);
 
     assertThat(kill.get(60, TimeUnit.SECONDS)).isTrue();
     await()
-        .until(
-            () ->
-                Thread.getAllStackTraces().keySet().stream()
-                    .map(Thread::getName)
-                    .noneMatch(
-                        name ->
-                            name.startsWith(
-                                server.status().raft().ratisMemberId() + "-StateMachineUpdater")));
+        .until(() ->
+            Thread.getAllStackTraces().keySet().stream()
+                .map(Thread::getName)
+                .noneMatch(name ->
+                    name.startsWith(
+                        server.status().raft().ratisMemberId() + "-StateMachineUpdater")));
   }
 
   /** On a first start, minutes can pass between checking the ports and binding them. */

@@ -105,10 +105,9 @@ class LogLimitTest {
         .atMost(Duration.ofSeconds(40))
         .pollInSameThread()
         .pollInterval(Duration.ofMillis(1))
-        .until(
-            () -> {
-              purge(scheduler.afterEntries(retention));
-              return !files.isBeingWritten();
-            });
+        .until(() -> {
+          purge(scheduler.afterEntries(retention));
+          return !files.isBeingWritten();
+        });
   }
 }

@@ -85,17 +85,16 @@ class ReadAtTest {
     CountDownLatch reading = new CountDownLatch(1);
     CountDownLatch enough = new CountDownLatch(1);
     CompletableFuture<Boolean> read =
-        CompletableFuture.supplyAsync(
-            () ->
-                machine
-                    .applied()
-                    .readAt(
-                        1,
-                        state -> {
-                          reading.countDown();
-                          await(enough);
-                          assertThat(state.sessions()).isEqualTo(1);
-                        }));
+        CompletableFuture.supplyAsync(() ->
+            machine
+                .applied()
+                .readAt(
+                    1,
+                    state -> {
+                      reading.countDown();
+                      await(enough);
+                      assertThat(state.sessions()).isEqualTo(1);
+                    }));
     await(reading);
     Thread applying = new Thread(() -> apply(2), "applying");
     applying.start();
@@ -117,11 +116,10 @@ class ReadAtTest {
     boolean hasRun =
         machine
             .applied()
-            .tryBetweenEntries(
-                () -> {
-                  results.add(machine.applied().readAt(1, state -> {}));
-                  results.add(CompletableFuture.supplyAsync(attempt).join());
-                });
+            .tryBetweenEntries(() -> {
+              results.add(machine.applied().readAt(1, state -> {}));
+              results.add(CompletableFuture.supplyAsync(attempt).join());
+            });
 
     assertThat(hasRun).isTrue();
     assertThat(results).containsExactly(true, false);

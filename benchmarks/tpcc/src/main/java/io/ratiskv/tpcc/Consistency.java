@@ -113,11 +113,10 @@ final class Consistency {
 
   private <K, V> void read(ReadView view, Table<K, V> table, BiConsumer<K, V> action) {
     view.map(table.map()).stream()
-        .forEach(
-            row -> {
-              action.accept(row.getKey(), row.getValue());
-              rows++;
-            });
+        .forEach(row -> {
+          action.accept(row.getKey(), row.getValue());
+          rows++;
+        });
   }
 
   /** Requires one row for each number from that of the first key to the end, exclusive. */

@@ -60,13 +60,12 @@ final class Population {
   }
 
   private void loadCustomers(RowKey first) {
-    kv.transact(
-        tx -> {
-          for (int i = 0; i < CUSTOMERS_PER_COMMIT; i++) {
-            addCustomerWithOrder(tx, first.withId(first.id() + i));
-          }
-          return true;
-        });
+    kv.transact(tx -> {
+      for (int i = 0; i < CUSTOMERS_PER_COMMIT; i++) {
+        addCustomerWithOrder(tx, first.withId(first.id() + i));
+      }
+      return true;
+    });
   }
 
   private void addCustomerWithOrder(Tx tx, RowKey key) {

@@ -48,19 +48,18 @@ final class Results {
     double seconds = (stop.orElseGet(System::nanoTime) - start) / 1e9;
     System.out.printf(
         "%n%-13s   count  per second  attempts  most  mean ms  max ms  timeouts%n", title);
-    byType.forEach(
-        (type, tally) ->
-            System.out.printf(
-                Locale.ROOT,
-                "%-13s %7d %11.1f %9.2f %5d %8.0f %7.0f %9d%n",
-                type,
-                tally.nanos.getCount(),
-                (tally.nanos.getCount() - tally.timeouts - tally.late) / seconds,
-                tally.attempts.getAverage(),
-                tally.attempts.getMax(),
-                tally.nanos.getAverage() / 1e6,
-                tally.nanos.getMax() / 1e6,
-                tally.timeouts));
+    byType.forEach((type, tally) ->
+        System.out.printf(
+            Locale.ROOT,
+            "%-13s %7d %11.1f %9.2f %5d %8.0f %7.0f %9d%n",
+            type,
+            tally.nanos.getCount(),
+            (tally.nanos.getCount() - tally.timeouts - tally.late) / seconds,
+            tally.attempts.getAverage(),
+            tally.attempts.getMax(),
+            tally.nanos.getAverage() / 1e6,
+            tally.nanos.getMax() / 1e6,
+            tally.timeouts));
     byType.clear();
     start = System.nanoTime();
   }

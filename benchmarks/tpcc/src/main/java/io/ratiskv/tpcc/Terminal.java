@@ -99,11 +99,10 @@ final class Terminal implements Runnable {
     long start = System.nanoTime();
     boolean timedOut = false;
     try {
-      runner.accept(
-          handle -> {
-            attempts.incrementAndGet();
-            return attempt.apply(handle);
-          });
+      runner.accept(handle -> {
+        attempts.incrementAndGet();
+        return attempt.apply(handle);
+      });
     } catch (Transactions.UnknownItemException expected) {
       // TPC-C counts the rollback as a completed transaction.
     } catch (DeadlineExceededException e) {

@@ -73,13 +73,12 @@ public final class Tpcc implements Callable<Integer> {
       CountDownLatch stopped = new CountDownLatch(1);
       if (checkSeconds > 0) {
         tasks.add(
-            threads.submit(
-                () -> {
-                  while (!stopped.await(checkSeconds, TimeUnit.SECONDS)) {
-                    check(patient, db, "under load");
-                  }
-                  return true;
-                }));
+            threads.submit(() -> {
+              while (!stopped.await(checkSeconds, TimeUnit.SECONDS)) {
+                check(patient, db, "under load");
+              }
+              return true;
+            }));
       }
       TimeUnit.SECONDS.sleep(warmUpSeconds);
       results.printAndReset("Warm-up");

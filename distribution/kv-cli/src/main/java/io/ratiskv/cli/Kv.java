@@ -320,13 +320,12 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
       }
       if (known.getCause() instanceof KvException call) {
         call.requestId()
-            .ifPresent(
-                id ->
-                    shell.note(
-                        "For the outcome of this one write: "
-                            + ShellWords.quote(shell.kv())
-                            + " resolve "
-                            + id));
+            .ifPresent(id ->
+                shell.note(
+                    "For the outcome of this one write: "
+                        + ShellWords.quote(shell.kv())
+                        + " resolve "
+                        + id));
       }
       return known.exitCode();
     }

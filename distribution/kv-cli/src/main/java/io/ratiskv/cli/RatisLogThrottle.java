@@ -66,13 +66,12 @@ public final class RatisLogThrottle extends TurboFilter {
       }
       isAllowed = lines.merge(name, 1, Integer::sum) <= LINES;
     }
-    lastMinute.forEach(
-        (noisy, count) -> {
-          if (count > LINES) {
-            LoggerFactory.getLogger(RatisLogThrottle.class)
-                .warn("{}: {} more lines were suppressed", noisy, count - LINES);
-          }
-        });
+    lastMinute.forEach((noisy, count) -> {
+      if (count > LINES) {
+        LoggerFactory.getLogger(RatisLogThrottle.class)
+            .warn("{}: {} more lines were suppressed", noisy, count - LINES);
+      }
+    });
     return isAllowed;
   }
 }

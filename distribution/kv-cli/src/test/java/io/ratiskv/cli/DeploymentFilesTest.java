@@ -72,9 +72,8 @@ class DeploymentFilesTest {
     assertThat(backup)
         .containsAll(
             manifest().stream()
-                .filter(
-                    line ->
-                        line.matches("(image|runAs\\w+|seccomp\\w+|allowPriv\\w+|capabilities):.*"))
+                .filter(line ->
+                    line.matches("(image|runAs\\w+|seccomp\\w+|allowPriv\\w+|capabilities):.*"))
                 .toList())
         .noneMatch(FORBIDDEN.asPredicate());
   }

@@ -83,11 +83,10 @@ class HttpTest {
     servers.remove(0).close();
     await()
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertThat(get(0, "/readyz").body())
-                    .startsWith("knows no leader, and can't reach n1 at 127.0.0.1:")
-                    .contains("(Connection refused", ", n2 at "));
+        .untilAsserted(() ->
+            assertThat(get(0, "/readyz").body())
+                .startsWith("knows no leader, and can't reach n1 at 127.0.0.1:")
+                .contains("(Connection refused", ", n2 at "));
     assertThat(get(0, "/readyz").statusCode()).isEqualTo(503);
     assertThat(get(0, "/livez").statusCode()).isEqualTo(200);
     assertThat(get(0, "/metrics").body()).contains("ratiskv_ready 0.0\n");
@@ -110,13 +109,12 @@ class HttpTest {
     await().atMost(TIMEOUT).untilAsserted(this::assertLeaderAndFollowerMetrics);
     // Check all servers: leadership may have moved since the requests were served.
     assertThat(IntStream.range(0, 3).mapToObj(i -> body(i, "/metrics")))
-        .anySatisfy(
-            metrics ->
-                assertThat(metrics)
-                    .contains(
-                        "ratiskv_requests_total{kind=\"batch\",outcome=\"done\"} 11.0\n",
-                        "ratiskv_request_seconds_count{kind=\"batch\"} 11\n",
-                        "ratiskv_read_keys_total 1.0\n"));
+        .anySatisfy(metrics ->
+            assertThat(metrics)
+                .contains(
+                    "ratiskv_requests_total{kind=\"batch\",outcome=\"done\"} 11.0\n",
+                    "ratiskv_request_seconds_count{kind=\"batch\"} 11\n",
+                    "ratiskv_read_keys_total 1.0\n"));
   }
 
   private void assertLeaderAndFollowerMetrics() {
@@ -164,12 +162,11 @@ class HttpTest {
         .doesNotContain("src=", "@import", "http");
     await()
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertThat(body(1, "/cluster"))
-                    .contains(
-                        "\"server\":\"n1\",\"servers\":[{\"server\":\"n0\"", "\"role\":\"leader\"")
-                    .doesNotContain("does not respond"));
+        .untilAsserted(() ->
+            assertThat(body(1, "/cluster"))
+                .contains(
+                    "\"server\":\"n1\",\"servers\":[{\"server\":\"n0\"", "\"role\":\"leader\"")
+                .doesNotContain("does not respond"));
   }
 
   private void assertDashboardAndAlertsUseExistingMetrics() throws IOException {

@@ -105,11 +105,8 @@ class ImportDoubtsTest {
                 validate("url=http\\://a\n"),
                 validate("url=http\\://a\n", "--delimiter", "="),
                 validate("#a=1\n", "--delimiter", "=")))
-        .allSatisfy(
-            run ->
-                assertThat(run.err())
-                    .contains("error: ", "convert it")
-                    .doesNotContain("--delimiter"));
+        .allSatisfy(run ->
+            assertThat(run.err()).contains("error: ", "convert it").doesNotContain("--delimiter"));
     assertThat(validate("a=1\n", "--delimiter", "=").exitCode()).isZero();
   }
 

@@ -338,13 +338,11 @@ class KvTest {
     Error error = new OutOfMemoryError("too large");
     List<Object> seen = new ArrayList<>();
     Thread main =
-        new Thread(
-            () ->
-                seen.add(
-                    ExitCode.of(
-                        () -> {
-                          throw error;
-                        })));
+        new Thread(() ->
+            seen.add(
+                ExitCode.of(() -> {
+                  throw error;
+                })));
     main.setUncaughtExceptionHandler((thread, failure) -> seen.add(failure));
     main.start();
     main.join();

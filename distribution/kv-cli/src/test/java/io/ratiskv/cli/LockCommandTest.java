@@ -88,11 +88,10 @@ class LockCommandTest {
   /** Returns the pids of the script's live children. Zombies are excluded: they have no command. */
   private List<String> children() throws IOException {
     return Files.readAllLines(directory.resolve("pids")).stream()
-        .filter(
-            pid ->
-                ProcessHandle.of(Long.parseLong(pid))
-                    .flatMap(process -> process.info().command())
-                    .isPresent())
+        .filter(pid ->
+            ProcessHandle.of(Long.parseLong(pid))
+                .flatMap(process -> process.info().command())
+                .isPresent())
         .toList();
   }
 
@@ -133,10 +132,8 @@ class LockCommandTest {
   @Test
   void allProcessesAreTerminatedWhenTheLockCannotBeRenewed(TestCluster cluster) throws Exception {
     CompletableFuture<Run> running =
-        CompletableFuture.supplyAsync(
-            () ->
-                Run.kv(
-                    environment(cluster), new byte[0], lock("8s", CHILDREN + STUBBORN + FOREVER)));
+        CompletableFuture.supplyAsync(() ->
+            Run.kv(environment(cluster), new byte[0], lock("8s", CHILDREN + STUBBORN + FOREVER)));
     awaitFile("started");
     cluster.kill("n1");
     cluster.kill("n2");

@@ -52,11 +52,10 @@ class LogFormatTest {
     assertThat(service.getLogger("io.ratiskv").getLevel()).isEqualTo(Level.INFO);
     assertThat(configured("text").getLoggerList())
         .filteredOn(logger -> !logger.getName().equals("io.ratiskv"))
-        .allSatisfy(
-            logger ->
-                assertThat(service.getLogger(logger.getName()).getEffectiveLevel())
-                    .as(logger.getName())
-                    .isEqualTo(logger.getEffectiveLevel()));
+        .allSatisfy(logger ->
+            assertThat(service.getLogger(logger.getName()).getEffectiveLevel())
+                .as(logger.getName())
+                .isEqualTo(logger.getEffectiveLevel()));
   }
 
   private static String line(String format) {

@@ -70,12 +70,11 @@ class MemberRemovalTest {
     @Override
     public void listMembers(ListMembersRequest request, StreamObserver<MemberList> out) {
       MemberList.Builder list = MemberList.newBuilder();
-      members.forEach(
-          id ->
-              list.addMembersBuilder()
-                  .setServer(id)
-                  .setEndpoint("127.0.0.1:1")
-                  .setRaftEndpoint("127.0.0.1:2"));
+      members.forEach(id ->
+          list.addMembersBuilder()
+              .setServer(id)
+              .setEndpoint("127.0.0.1:1")
+              .setRaftEndpoint("127.0.0.1:2"));
       if (!members.contains("db")) {
         list.addRetired("db");
       }

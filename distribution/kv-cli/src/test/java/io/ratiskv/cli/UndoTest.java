@@ -97,10 +97,8 @@ class UndoTest {
     String now = Long.toString(kv.put("marker", "").version() + 1);
     await()
         .atMost(Duration.ofMinutes(1))
-        .until(
-            () ->
-                Run.kv("export", "marker", "--backup=" + directory, "--before=" + now).exitCode()
-                    == 0);
+        .until(() ->
+            Run.kv("export", "marker", "--backup=" + directory, "--before=" + now).exitCode() == 0);
     Stream<String> command =
         Stream.of("history", directory.toString(), prefix, "--since=" + damageStart);
     return Run.kv(Stream.concat(command, Stream.of(options)).toArray(String[]::new)).out();
@@ -228,12 +226,11 @@ class UndoTest {
             "byte order mark",
             "{\"key\":\"a\",\"value\":\"1\"}",
             "kv history --json")
-        .forEach(
-            (line, message) -> {
-              Run run = undo(lines.get(0) + "\n" + line);
-              assertThat(run.exitCode()).isEqualTo(2);
-              assertThat(run.err()).contains("line 2", message, "Nothing was changed");
-            });
+        .forEach((line, message) -> {
+          Run run = undo(lines.get(0) + "\n" + line);
+          assertThat(run.exitCode()).isEqualTo(2);
+          assertThat(run.err()).contains("line 2", message, "Nothing was changed");
+        });
     assertThat(run(new byte[] {'{', '"', (byte) 0xe4, '"'}, "undo", "-").err())
         .contains("standard input is not valid text", "as UTF-8", "Nothing was changed");
     assertThat(undo(second.replaceFirst("\"epoch\":\"\\d+", "\"epoch\":\"7")).err())

@@ -84,28 +84,25 @@ class DeadThreadsTest {
     try (KvMember member = start()) {
       assertThat(member.awaitRunning(TIMEOUT)).isTrue();
       CompletableFuture<Thread> reported = new CompletableFuture<>();
-      onRatisTimer(
-          () -> {
-            Thread.currentThread()
-                .setUncaughtExceptionHandler(
-                    (thread, error) -> {
-                      reported.complete(thread);
-                      throw new OutOfMemoryError("still full");
-                    });
-            throw new OutOfMemoryError("simulated");
-          });
+      onRatisTimer(() -> {
+        Thread.currentThread()
+            .setUncaughtExceptionHandler((thread, error) -> {
+              reported.complete(thread);
+              throw new OutOfMemoryError("still full");
+            });
+        throw new OutOfMemoryError("simulated");
+      });
       Thread struck = reported.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
 
       Set<Thread> working = ConcurrentHashMap.newKeySet();
       await()
           .atMost(TIMEOUT)
-          .until(
-              () -> {
-                for (int i = 0; i < TimeoutExecutor.MAXIMUM_POOL_SIZE; i++) {
-                  onRatisTimer(() -> working.add(Thread.currentThread()));
-                }
-                return working.contains(struck);
-              });
+          .until(() -> {
+            for (int i = 0; i < TimeoutExecutor.MAXIMUM_POOL_SIZE; i++) {
+              onRatisTimer(() -> working.add(Thread.currentThread()));
+            }
+            return working.contains(struck);
+          });
     } finally {
       // Closing the member does not stop the timers that this test's threads have started.
       RatisTimers.end();

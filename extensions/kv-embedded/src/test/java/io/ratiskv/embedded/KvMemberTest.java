@@ -314,11 +314,9 @@ class KvMemberTest {
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("without TLS");
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      assertThatThrownBy(
-              () ->
-                  start(
-                      "n1",
-                      "n1=127.0.0.1:" + FreePorts.next() + "/127.0.0.1:" + taken.getLocalPort()))
+      assertThatThrownBy(() ->
+              start(
+                  "n1", "n1=127.0.0.1:" + FreePorts.next() + "/127.0.0.1:" + taken.getLocalPort()))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("can't listen");
     }

@@ -75,11 +75,10 @@ class ResourceLeakTest {
     // The JDK retains the last class loader that compared records (in ObjectMethods).
     await()
         .atMost(Duration.ofSeconds(60))
-        .until(
-            () -> {
-              System.gc();
-              return loaders.stream().filter(loader -> loader.get() != null).count() <= 1;
-            });
+        .until(() -> {
+          System.gc();
+          return loaders.stream().filter(loader -> loader.get() != null).count() <= 1;
+        });
   }
 
   /**

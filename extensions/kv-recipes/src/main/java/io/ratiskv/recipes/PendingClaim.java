@@ -158,8 +158,7 @@ final class PendingClaim implements AutoCloseable {
     if (earlier == 0) {
       var _ = client.delete(counter, If.version(version));
     } else {
-      var _ =
-          client.put(counter, Long.toString(earlier), JobClaims.TRIES_TTL, If.version(version));
+      var _ = client.put(counter, Long.toString(earlier), JobClaims.TRIES_TTL, If.version(version));
     }
   }
 }

@@ -75,8 +75,7 @@ final class TurnWait {
     if (permits == 1) {
       awaitDeparture(requireNonNull(standing.blocker()), deadline);
     } else if (check == null) {
-      var _ =
-          Recipes.await(kv, places.range(), this::mayHaveTurn, deadline.atMost(MIRROR_CHECK));
+      var _ = Recipes.await(kv, places.range(), this::mayHaveTurn, deadline.atMost(MIRROR_CHECK));
     }
     return expectsSignal && waiter.isSignaled();
   }

@@ -123,12 +123,11 @@ class CoordinationTest {
 
     // An interrupt does not end the wait in lock(), and the interrupt status is preserved.
     FutureTask<Boolean> stubborn =
-        new FutureTask<>(
-            () -> {
-              lock.lock();
-              lock.unlock();
-              return Thread.interrupted();
-            });
+        new FutureTask<>(() -> {
+          lock.lock();
+          lock.unlock();
+          return Thread.interrupted();
+        });
     Thread thread = new Thread(stubborn);
     thread.start();
     awaitKeys("module#", 2);

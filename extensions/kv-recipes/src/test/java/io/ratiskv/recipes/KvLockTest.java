@@ -137,12 +137,11 @@ class KvLockTest {
     KvLock.Held held = lock.acquire();
     Lease dead = silentPlace();
     FutureTask<Boolean> behind =
-        start(
-            () -> {
-              try (KvLock.Held next = lock.acquire()) {
-                return released.get() && next.isHeld();
-              }
-            });
+        start(() -> {
+          try (KvLock.Held next = lock.acquire()) {
+            return released.get() && next.isHeld();
+          }
+        });
     awaitPlaces(3);
     dead.close();
     assertThat(lock.tryAcquire(Duration.ofMillis(700))).isEmpty();

@@ -113,13 +113,12 @@ class KvWorkQueueTest {
     List<FutureTask<Void>> workers = new ArrayList<>();
     for (int worker = 0; worker < 4; worker++) {
       workers.add(
-          startTask(
-              () -> {
-                while (done.get() < jobs) {
-                  done.addAndGet(work(queue.tryTake(Duration.ofMillis(200))));
-                }
-                return null;
-              }));
+          startTask(() -> {
+            while (done.get() < jobs) {
+              done.addAndGet(work(queue.tryTake(Duration.ofMillis(200))));
+            }
+            return null;
+          }));
     }
     for (int job = 0; job < jobs; job++) {
       queue.add("job " + job);

@@ -71,11 +71,10 @@ class RecipeCallbackFailuresTest extends CallbackFailures {
       Place<RecipeCallbackFailuresTest> place, Supplier<Throwable> kind) throws Throwable {
     run(kind, () -> place.check(this), server::gauge);
 
-    kv.transact(
-        tx -> {
-          tx.put(key, "works");
-          return null;
-        });
+    kv.transact(tx -> {
+      tx.put(key, "works");
+      return null;
+    });
     assertThat(result(kv.async().get(key)).valueAsString()).isEqualTo("works");
   }
 

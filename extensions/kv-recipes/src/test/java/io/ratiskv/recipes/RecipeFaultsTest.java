@@ -55,23 +55,21 @@ class RecipeFaultsTest {
     KvClient patient = kv.withTimeout(Background.LONG);
     try (KvClient one = cluster.client().timeout(Duration.ofSeconds(3)).build();
         KvClient other = cluster.client().timeout(Duration.ofSeconds(3)).build()) {
-      models.forEach(
-          (name, model) -> {
-            for (int i = 0; i < ACTORS; i++) {
-              workers.add(new Worker(name, model, i == 0 ? one : other, random.nextLong()));
-            }
-          });
+      models.forEach((name, model) -> {
+        for (int i = 0; i < ACTORS; i++) {
+          workers.add(new Worker(name, model, i == 0 ? one : other, random.nextLong()));
+        }
+      });
       workers.forEach(Worker::start);
       try {
         injectFaults(cluster, patient);
       } finally {
         isStopping = true;
         fault.countDown();
-        eventually(
-            () -> {
-              workers.forEach(worker -> worker.thread.interrupt());
-              return workers.stream().allMatch(worker -> worker.thread.isDone());
-            });
+        eventually(() -> {
+          workers.forEach(worker -> worker.thread.interrupt());
+          return workers.stream().allMatch(worker -> worker.thread.isDone());
+        });
       }
       for (String name :
           List.of("lock", "reentrant", "readWrite", "election", "semaphore", "group")) {
@@ -129,16 +127,14 @@ class RecipeFaultsTest {
   private void awaitProgress() {
     workers.forEach(Worker::allowSteps);
     for (String name : models.keySet()) {
-      eventually(
-          () -> {
-            List<Worker> own = workersOf(name);
-            boolean isDone =
-                own.stream().anyMatch(w -> w.successes.get() >= 2 || w.thread.isDone());
-            if (!isDone) {
-              own.forEach(Worker::keepGoing);
-            }
-            return isDone;
-          });
+      eventually(() -> {
+        List<Worker> own = workersOf(name);
+        boolean isDone = own.stream().anyMatch(w -> w.successes.get() >= 2 || w.thread.isDone());
+        if (!isDone) {
+          own.forEach(Worker::keepGoing);
+        }
+        return isDone;
+      });
     }
     workers.forEach(Worker::allowSteps);
   }

@@ -237,11 +237,10 @@ final class RecipeModels {
     @Override
     public void check(KvClient kv) {
       KvWorkQueue queue = new KvWorkQueue(kv, "queue", Duration.ofMinutes(1));
-      eventually(
-          () -> {
-            queue.tryTake(Duration.ZERO).ifPresent(Queue::finish);
-            return queue.size() == 0;
-          });
+      eventually(() -> {
+        queue.tryTake(Duration.ZERO).ifPresent(Queue::finish);
+        return queue.size() == 0;
+      });
       added.forEach(id -> assertThat(kv.get("done/" + id).valueAsString()).isEqualTo("1"));
     }
   }

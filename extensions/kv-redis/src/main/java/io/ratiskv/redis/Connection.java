@@ -333,15 +333,14 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     replies.add(started);
     boolean isExclusive = isBlocked;
     var _ =
-        reply.thenAccept(
-            result -> {
-              // Write first, because writing the reply to EXEC may run deferred commands.
-              finish(started, result);
-              runningReads -= read;
-              runningBytes -= call.bytes();
-              isBlocked &= !isExclusive;
-              advance();
-            });
+        reply.thenAccept(result -> {
+          // Write first, because writing the reply to EXEC may run deferred commands.
+          finish(started, result);
+          runningReads -= read;
+          runningBytes -= call.bytes();
+          isBlocked &= !isExclusive;
+          advance();
+        });
   }
 
   /** Writes a reply, keeps it until the earlier ones are written, or drops it. */
@@ -462,19 +461,16 @@ final class Connection extends SimpleChannelInboundHandler<Call> {
     willFlush = true;
     channel
         .eventLoop()
-        .execute(
-            () -> {
-              willFlush = false;
-              channel.flush();
-              count();
-              boolean startsNoMore = isClosing || (hasInputEnded && waiting.isEmpty());
-              if (startsNoMore && replies.isEmpty()) {
-                // Close only after the buffered replies have been sent.
-                channel
-                    .writeAndFlush(Unpooled.EMPTY_BUFFER)
-                    .addListener(ChannelFutureListener.CLOSE);
-              }
-            });
+        .execute(() -> {
+          willFlush = false;
+          channel.flush();
+          count();
+          boolean startsNoMore = isClosing || (hasInputEnded && waiting.isEmpty());
+          if (startsNoMore && replies.isEmpty()) {
+            // Close only after the buffered replies have been sent.
+            channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
+          }
+        });
   }
 
   @Override

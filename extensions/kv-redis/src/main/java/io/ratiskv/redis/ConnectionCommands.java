@@ -199,7 +199,8 @@ final class ConnectionCommands {
 
         # Replication
         role:master
-        connected_slaves:0"""
+        connected_slaves:0\
+        """
             .formatted(VERSION, connection.server().connections(), connection.server().commands());
     Set<String> wanted =
         IntStream.range(1, call.size()).mapToObj(call::option).collect(Collectors.toSet());

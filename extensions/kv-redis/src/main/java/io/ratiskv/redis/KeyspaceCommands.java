@@ -84,11 +84,10 @@ final class KeyspaceCommands {
     Glob glob = new Glob(pattern);
     long limit = Math.min(count, MAX_COUNT);
     return list(connection, Scan.of(glob.range()).after(after).limit(limit), glob, PAGE_BYTES)
-        .thenApply(
-            page -> {
-              boolean hasMore = page.listed() == limit || page.bytes() > PAGE_BYTES;
-              return page(hasMore ? CURSORS.add(page.last()) : END, page.keys());
-            });
+        .thenApply(page -> {
+          boolean hasMore = page.listed() == limit || page.bytes() > PAGE_BYTES;
+          return page(hasMore ? CURSORS.add(page.last()) : END, page.keys());
+        });
   }
 
   private static Reply page(String cursor, List<byte[]> keys) {

@@ -100,11 +100,10 @@ final class Listings {
                 : CompletableFuture.failedFuture(new CommandError("ERR the connection is closed"));
     return new Collector(glob, pageBytes, true)
         .run(scan)
-        .exceptionallyCompose(
-            failure ->
-                failure instanceof OutgrownException
-                    ? inTurn(yields, alone)
-                    : CompletableFuture.failedFuture(failure));
+        .exceptionallyCompose(failure ->
+            failure instanceof OutgrownException
+                ? inTurn(yields, alone)
+                : CompletableFuture.failedFuture(failure));
   }
 
   private CompletableFuture<Page> inTurn(

@@ -182,14 +182,13 @@ public final class RedisServer implements AutoCloseable {
   private boolean closeOldestAbandoned() {
     Optional<Connection> oldest =
         handlers().filter(Connection::mayBeAbandoned).min(Comparator.comparingLong(Connection::id));
-    oldest.ifPresent(
-        connection -> {
-          warn(
-              "Closed the connection from {} before its last reply: its input has ended, and the"
-                  + " port is at its limit of connections",
-              connection.address());
-          connection.close();
-        });
+    oldest.ifPresent(connection -> {
+      warn(
+          "Closed the connection from {} before its last reply: its input has ended, and the"
+              + " port is at its limit of connections",
+          connection.address());
+      connection.close();
+    });
     return oldest.isPresent();
   }
 

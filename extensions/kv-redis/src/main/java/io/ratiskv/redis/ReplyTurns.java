@@ -133,10 +133,8 @@ final class ReplyTurns {
       Optional<Connection> stalled =
           server
               .handlers()
-              .filter(
-                  each ->
-                      each.backlog().bytes() > Connection.WINDOW_BYTES
-                          && !readers.containsKey(each))
+              .filter(each ->
+                  each.backlog().bytes() > Connection.WINDOW_BYTES && !readers.containsKey(each))
               .max(Comparator.comparingLong(each -> each.backlog().bytes()));
       if (stalled.isPresent()) {
         server.closeForBacklog(stalled.get());

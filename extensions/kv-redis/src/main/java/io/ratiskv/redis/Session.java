@@ -140,13 +140,12 @@ final class Session {
         .server()
         .client()
         .getAll(keys)
-        .thenApply(
-            values -> {
-              for (int i = 0; i < keys.length; i++) {
-                versions.putIfAbsent(ByteBuffer.wrap(keys[i]), values.get(i).version());
-              }
-              return Reply.OK;
-            });
+        .thenApply(values -> {
+          for (int i = 0; i < keys.length; i++) {
+            versions.putIfAbsent(ByteBuffer.wrap(keys[i]), values.get(i).version());
+          }
+          return Reply.OK;
+        });
   }
 
   Reply unwatch() {

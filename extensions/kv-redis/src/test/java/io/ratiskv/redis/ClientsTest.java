@@ -140,10 +140,9 @@ class ClientsTest {
     int rounds = 25;
     List<CompletableFuture<Void>> all =
         IntStream.range(0, clients)
-            .mapToObj(
-                i ->
-                    CompletableFuture.runAsync(
-                        () -> change(i, rounds), task -> new Thread(task).start()))
+            .mapToObj(i ->
+                CompletableFuture.runAsync(
+                    () -> change(i, rounds), task -> new Thread(task).start()))
             .toList();
     all.forEach(CompletableFuture::join);
     try (StatefulRedisConnection<String, String> connection = lettuce.connect()) {
@@ -159,23 +158,22 @@ class ClientsTest {
     Map<Integer, Integer> doneWhenTheFirstWasReady = new ConcurrentHashMap<>();
     List<CompletableFuture<Void>> all =
         IntStream.range(0, 6)
-            .mapToObj(
-                client ->
-                    CompletableFuture.runAsync(
-                        () -> {
-                          try (var connection = lettuce.connect()) {
-                            for (int i = 1; i <= rounds; i++) {
-                              addTwo(connection.sync(), "hot");
-                              done.put(client, i);
-                            }
-                          }
-                          synchronized (doneWhenTheFirstWasReady) {
-                            if (doneWhenTheFirstWasReady.isEmpty()) {
-                              doneWhenTheFirstWasReady.putAll(done);
-                            }
-                          }
-                        },
-                        task -> new Thread(task).start()))
+            .mapToObj(client ->
+                CompletableFuture.runAsync(
+                    () -> {
+                      try (var connection = lettuce.connect()) {
+                        for (int i = 1; i <= rounds; i++) {
+                          addTwo(connection.sync(), "hot");
+                          done.put(client, i);
+                        }
+                      }
+                      synchronized (doneWhenTheFirstWasReady) {
+                        if (doneWhenTheFirstWasReady.isEmpty()) {
+                          doneWhenTheFirstWasReady.putAll(done);
+                        }
+                      }
+                    },
+                    task -> new Thread(task).start()))
             .toList();
     all.forEach(CompletableFuture::join);
     assertThat(doneWhenTheFirstWasReady.values()).hasSize(6).allMatch(count -> count > rounds / 2);

@@ -190,25 +190,23 @@ class ConnectionTest {
     try (Socket socket = connect()) {
       byte[] commands = ("GET large\r\n".repeat(gets) + "QUIT\r\n").getBytes(US_ASCII);
       CompletableFuture<Void> sent =
-          CompletableFuture.runAsync(
-              () -> {
-                try {
-                  socket.getOutputStream().write(commands);
-                } catch (IOException e) {
-                  throw new IllegalStateException(e);
-                }
-              });
+          CompletableFuture.runAsync(() -> {
+            try {
+              socket.getOutputStream().write(commands);
+            } catch (IOException e) {
+              throw new IllegalStateException(e);
+            }
+          });
       // Wait until the server stops executing commands.
       long[] last = new long[1];
       await()
           .during(Duration.ofMillis(300))
-          .until(
-              () -> {
-                long commandsNow = server.commands();
-                boolean same = commandsNow == last[0] && commandsNow > before;
-                last[0] = commandsNow;
-                return same;
-              });
+          .until(() -> {
+            long commandsNow = server.commands();
+            boolean same = commandsNow == last[0] && commandsNow > before;
+            last[0] = commandsNow;
+            return same;
+          });
       assertThat(last[0] - before).isLessThan(gets / 2);
 
       InputStream in = socket.getInputStream();

@@ -211,14 +211,11 @@ class LargeRepliesTest extends RedisPort {
       Scan all = Scan.of(KeyRange.all());
       Glob any = new Glob(new byte[] {'*'});
       List<CompletableFuture<Listings.Page>> pages =
-          loop.submit(
-                  () ->
-                      IntStream.range(0, 6)
-                          .mapToObj(
-                              i ->
-                                  listings.list(
-                                      all, any, Long.MAX_VALUE, () -> i > 0, () -> i % 2 == 1))
-                          .toList())
+          loop.submit(() ->
+                  IntStream.range(0, 6)
+                      .mapToObj(i ->
+                          listings.list(all, any, Long.MAX_VALUE, () -> i > 0, () -> i % 2 == 1))
+                      .toList())
               .get();
 
       assertThatThrownBy(pages.get(0)::join).hasMessageContaining("the connection is closed");
@@ -267,13 +264,12 @@ class LargeRepliesTest extends RedisPort {
         await().until(() -> small.replyTurns().size() == 2);
         assertThat(other.get("large")).isEqualTo(value(1));
         var keysRead =
-            readers.submit(
-                () -> {
-                  expect(keys, "*2600\r\n");
-                  keys.getInputStream().skipNBytes(2600 * (7 + 4004 + 2));
-                  expect(keys, "+PONG\r\n");
-                  return true;
-                });
+            readers.submit(() -> {
+              expect(keys, "*2600\r\n");
+              keys.getInputStream().skipNBytes(2600 * (7 + 4004 + 2));
+              expect(keys, "+PONG\r\n");
+              return true;
+            });
 
         expectValues(first);
         expect(values, "*20\r\n");
@@ -313,11 +309,10 @@ class LargeRepliesTest extends RedisPort {
         try (Socket next = send(small, mget)) {
           await()
               .atMost(Duration.ofSeconds(20))
-              .until(
-                  () -> {
-                    left.addAndGet(-slow.getInputStream().readNBytes(10_000).length);
-                    return next.getInputStream().available() > 0;
-                  });
+              .until(() -> {
+                left.addAndGet(-slow.getInputStream().readNBytes(10_000).length);
+                return next.getInputStream().available() > 0;
+              });
           expect(next, "*20\r\n");
           expectValues(next);
         }

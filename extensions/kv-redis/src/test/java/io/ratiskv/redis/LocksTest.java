@@ -88,11 +88,10 @@ class LocksTest {
       ProxyManager<byte[]> buckets = Bucket4jLettuce.casBasedBuilder(connection).build();
       List<CompletableFuture<Boolean>> passed =
           IntStream.range(0, 20)
-              .mapToObj(
-                  i ->
-                      CompletableFuture.supplyAsync(
-                          () -> buckets.getProxy(new byte[] {1}, () -> limit).tryConsume(1),
-                          task -> new Thread(task).start()))
+              .mapToObj(i ->
+                  CompletableFuture.supplyAsync(
+                      () -> buckets.getProxy(new byte[] {1}, () -> limit).tryConsume(1),
+                      task -> new Thread(task).start()))
               .toList();
       assertThat(passed.stream().filter(CompletableFuture::join)).hasSize(8);
     }

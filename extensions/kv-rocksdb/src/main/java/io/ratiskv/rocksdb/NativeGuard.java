@@ -69,11 +69,10 @@ final class NativeGuard {
 
   void run(Action action) {
     var _ =
-        call(
-            () -> {
-              action.run();
-              return true;
-            });
+        call(() -> {
+          action.run();
+          return true;
+        });
   }
 
   StorageException convert(RocksDBException e) {

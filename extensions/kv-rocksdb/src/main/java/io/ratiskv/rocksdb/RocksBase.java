@@ -227,15 +227,14 @@ final class RocksBase implements Base {
 
     @Override
     public long tombstones() {
-      return guard.call(
-          () -> {
-            PerfContext counts = db.getPerfContext();
-            long skipped = counts.getInternalDeleteSkippedCount();
-            if (skipped > 0) {
-              counts.reset();
-            }
-            return skipped;
-          });
+      return guard.call(() -> {
+        PerfContext counts = db.getPerfContext();
+        long skipped = counts.getInternalDeleteSkippedCount();
+        if (skipped > 0) {
+          counts.reset();
+        }
+        return skipped;
+      });
     }
 
     @Override

@@ -157,53 +157,49 @@ final class RocksDatabase implements Database {
   }
 
   private void runCompaction(NativeGuard.Action compaction) {
-    guard.run(
-        () -> {
-          try {
-            compaction.run();
-          } catch (RocksDBException e) {
-            // After a cancellation or on a full disk, all data is still readable: do not report it.
-            StorageException converted = guard.convert(CompactionErrors.explain(e));
-            if (!converted.isCorruption()) {
-              throw converted;
-            }
-            throw e;
-          }
-        });
+    guard.run(() -> {
+      try {
+        compaction.run();
+      } catch (RocksDBException e) {
+        // After a cancellation or on a full disk, all data is still readable: do not report it.
+        StorageException converted = guard.convert(CompactionErrors.explain(e));
+        if (!converted.isCorruption()) {
+          throw converted;
+        }
+        throw e;
+      }
+    });
   }
 
   @Override
   public void setAutomaticCompaction(boolean isEnabled) {
     MutableColumnFamilyOptions options =
         MutableColumnFamilyOptions.builder().setDisableAutoCompactions(!isEnabled).build();
-    guard.run(
-        () -> {
-          try {
-            db.setOptions(options);
-          } catch (RocksDBException e) {
-            // On a full disk, the option takes effect although RocksDB cannot record it in a file.
-          }
-        });
+    guard.run(() -> {
+      try {
+        db.setOptions(options);
+      } catch (RocksDBException e) {
+        // On a full disk, the option takes effect although RocksDB cannot record it in a file.
+      }
+    });
   }
 
   @Override
   public Counters counters() {
-    return guard.call(
-        () ->
-            new Counters(
-                settings.statistics.getTickerCount(TickerType.BLOCK_CACHE_DATA_HIT),
-                settings.statistics.getTickerCount(TickerType.BLOCK_CACHE_DATA_MISS),
-                settings.statistics.getTickerCount(TickerType.STALL_MICROS)));
+    return guard.call(() ->
+        new Counters(
+            settings.statistics.getTickerCount(TickerType.BLOCK_CACHE_DATA_HIT),
+            settings.statistics.getTickerCount(TickerType.BLOCK_CACHE_DATA_MISS),
+            settings.statistics.getTickerCount(TickerType.STALL_MICROS)));
   }
 
   @Override
   public void close() {
     // The guard waits for a compaction in progress.
     settings.cancelCompaction();
-    guard.close(
-        () -> {
-          db.close();
-          settings.close();
-        });
+    guard.close(() -> {
+      db.close();
+      settings.close();
+    });
   }
 }

@@ -66,19 +66,18 @@ final class RocksLoader implements Database.Loader {
 
   @Override
   public void add(byte[] row, byte[] value) {
-    guard.run(
-        () -> {
-          if (bytes == 0) {
-            // An earlier name may still be a hard link to an ingested table.
-            file = directory.resolve("load-" + UUID.randomUUID() + ".tmp").toString();
-            writer.open(file);
-          }
-          if (row.length > SHORT_BYTES || value.length > SHORT_BYTES) {
-            writer.put(row, value);
-          } else {
-            writer.put(shortRow.of(row), shortValue.of(value));
-          }
-        });
+    guard.run(() -> {
+      if (bytes == 0) {
+        // An earlier name may still be a hard link to an ingested table.
+        file = directory.resolve("load-" + UUID.randomUUID() + ".tmp").toString();
+        writer.open(file);
+      }
+      if (row.length > SHORT_BYTES || value.length > SHORT_BYTES) {
+        writer.put(row, value);
+      } else {
+        writer.put(shortRow.of(row), shortValue.of(value));
+      }
+    });
     bytes += row.length + value.length;
     if (bytes >= FILE_BYTES) {
       finish();
@@ -91,13 +90,12 @@ final class RocksLoader implements Database.Loader {
       return;
     }
     bytes = 0;
-    guard.run(
-        () -> {
-          writer.finish();
-          try (IngestExternalFileOptions moving = new IngestExternalFileOptions()) {
-            db.ingestExternalFile(List.of(file), moving.setMoveFiles(true));
-          }
-        });
+    guard.run(() -> {
+      writer.finish();
+      try (IngestExternalFileOptions moving = new IngestExternalFileOptions()) {
+        db.ingestExternalFile(List.of(file), moving.setMoveFiles(true));
+      }
+    });
   }
 
   @Override

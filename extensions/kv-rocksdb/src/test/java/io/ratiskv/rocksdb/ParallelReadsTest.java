@@ -34,20 +34,19 @@ class ParallelReadsTest {
     Thread caller = Thread.currentThread();
     Phaser together = new Phaser(2);
 
-    assertThatThrownBy(
-            () ->
-                ParallelReads.run(
-                    100,
-                    i -> {
-                      if (i == 0) {
-                        beSlow();
-                      } else if (i <= 2) {
-                        together.arriveAndAwaitAdvance();
-                        if (!Thread.currentThread().equals(caller)) {
-                          throw new IllegalStateException("unreadable");
-                        }
-                      }
-                    }))
+    assertThatThrownBy(() ->
+            ParallelReads.run(
+                100,
+                i -> {
+                  if (i == 0) {
+                    beSlow();
+                  } else if (i <= 2) {
+                    together.arriveAndAwaitAdvance();
+                    if (!Thread.currentThread().equals(caller)) {
+                      throw new IllegalStateException("unreadable");
+                    }
+                  }
+                }))
         .hasMessage("unreadable");
   }
 

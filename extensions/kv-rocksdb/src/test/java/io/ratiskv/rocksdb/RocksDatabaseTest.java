@@ -59,11 +59,10 @@ class RocksDatabaseTest {
       database.write(
           batch -> List.of("a", "b", "c", "d").forEach(k -> batch.put(bytes(k), bytes("1"))));
       Base before = database.base();
-      database.write(
-          batch -> {
-            batch.append(bytes("b"), bytes("2"));
-            batch.delete(bytes("c"));
-          });
+      database.write(batch -> {
+        batch.append(bytes("b"), bytes("2"));
+        batch.delete(bytes("c"));
+      });
 
       assertThat(rows(before, "b", "d", false)).containsExactly("b=1", "c=1");
       assertThat(rows(before, "b", "d", true)).containsExactly("c=1", "b=1");
@@ -163,14 +162,13 @@ class RocksDatabaseTest {
     int count = 1_000;
     Random random = new Random(1);
     try (Database database = open(Mode.CREATE)) {
-      database.write(
-          batch -> {
-            for (int i = 0; i < count; i++) {
-              byte[] value = new byte[100];
-              random.nextBytes(value);
-              batch.put(row(i), value);
-            }
-          });
+      database.write(batch -> {
+        for (int i = 0; i < count; i++) {
+          byte[] value = new byte[100];
+          random.nextBytes(value);
+          batch.put(row(i), value);
+        }
+      });
     }
     try (Stream<Path> files = Files.list(directory)) {
       Path table = files.filter(file -> file.toString().endsWith(".sst")).findAny().orElseThrow();
@@ -182,9 +180,8 @@ class RocksDatabaseTest {
     try (Database database = open(Mode.READ_WRITE)) {
       Base base = database.base();
       assertThatThrownBy(() -> rows(base, "a", "z", false)).isInstanceOf(StorageException.class);
-      assertThatThrownBy(
-              () ->
-                  IntStream.range(0, count).forEach(i -> assertThat(base.get(row(i))).hasSize(100)))
+      assertThatThrownBy(() ->
+              IntStream.range(0, count).forEach(i -> assertThat(base.get(row(i))).hasSize(100)))
           .isInstanceOf(StorageException.class);
       assertThatThrownBy(
               () -> IntStream.range(0, count).forEach(i -> base.emptyUntil(row(i), bytes("z"))))
@@ -201,15 +198,14 @@ class RocksDatabaseTest {
     List<FutureTask<Void>> scans = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       scans.add(
-          new FutureTask<>(
-              () -> {
-                while (true) {
-                  Base base = database.base();
-                  assertThat(rows(base, "a", "z", false)).hasSize(100);
-                  base.release();
-                  scanned.countDown();
-                }
-              }));
+          new FutureTask<>(() -> {
+            while (true) {
+              Base base = database.base();
+              assertThat(rows(base, "a", "z", false)).hasSize(100);
+              base.release();
+              scanned.countDown();
+            }
+          }));
       new Thread(scans.get(i)).start();
     }
     scanned.await();
@@ -263,12 +259,10 @@ class RocksDatabaseTest {
     NativeGuard guard = new NativeGuard(directory, corruptions::add);
     Status failed = new Status(Status.Code.IOError, Status.SubCode.None, "bad sector");
 
-    assertThatThrownBy(
-            () ->
-                guard.run(
-                    () -> {
-                      throw new RocksDBException(failed);
-                    }))
+    assertThatThrownBy(() ->
+            guard.run(() -> {
+              throw new RocksDBException(failed);
+            }))
         .isInstanceOf(StorageException.class);
 
     assertThat(corruptions).extracting(StorageException::isCorruption).containsExactly(false);

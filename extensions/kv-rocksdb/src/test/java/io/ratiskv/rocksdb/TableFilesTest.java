@@ -103,10 +103,9 @@ class TableFilesTest {
       }
       Base base = database.base();
 
-      assertThatThrownBy(
-              () ->
-                  IntStream.range(0, FILES)
-                      .forEach(i -> assertThat(base.get(row(i))).isEqualTo(row(i))))
+      assertThatThrownBy(() ->
+              IntStream.range(0, FILES)
+                  .forEach(i -> assertThat(base.get(row(i))).isEqualTo(row(i))))
           .isInstanceOf(StorageException.class);
 
       assertThat(failures).singleElement().matches(StorageException::isCorruption);

@@ -103,11 +103,10 @@ record CacheEntries(KvClient kv, String prefix, Duration ttl, JavaObjects object
     Map<String, GetResult> lists = getAll(indexes);
     Map<String, Long> versions = new HashMap<>();
     Map<String, List<String>> others = new HashMap<>();
-    lists.forEach(
-        (index, list) -> {
-          versions.put(index, list.version());
-          others.put(index, names(list));
-        });
+    lists.forEach((index, list) -> {
+      versions.put(index, list.version());
+      others.put(index, names(list));
+    });
     Object value = null;
     Placeholder placeholder = null;
     Set<String> replaced = new HashSet<>();
@@ -187,12 +186,11 @@ record CacheEntries(KvClient kv, String prefix, Duration ttl, JavaObjects object
     Map<String, byte[]> values = new HashMap<>(Map.of(name(key), entry));
     before
         .others()
-        .forEach(
-            (index, others) -> {
-              List<String> names = new ArrayList<>(others);
-              names.add(name(key));
-              values.put(index, objects.write(names));
-            });
+        .forEach((index, others) -> {
+          List<String> names = new ArrayList<>(others);
+          names.add(name(key));
+          values.put(index, objects.write(names));
+        });
     return new Write(
         transaction -> {
           before.addTo(transaction);

@@ -55,9 +55,8 @@ final class CacheTtls {
             Bindable.mapOf(String.class, Duration.class),
             new IgnoreErrorsBindHandler())
         .orElse(Map.of())
-        .forEach(
-            (name, ttl) ->
-                add("ratiskv.cache.times-to-live." + name, name::equals, ttl.toString()));
+        .forEach((name, ttl) ->
+            add("ratiskv.cache.times-to-live." + name, name::equals, ttl.toString()));
     Duration others = bound.timeToLive() == null ? DEFAULT : bound.timeToLive();
     add("ratiskv.cache.time-to-live", name -> true, others.toString());
   }

@@ -40,12 +40,11 @@ public class KvAutoConfiguration {
     // The binder leaves an unresolved placeholder as it is, where getProperty would throw.
     Binder.get(environment)
         .bind("spring.application.name", String.class)
-        .ifBound(
-            name -> {
-              if (!name.isBlank()) {
-                builder.name(name);
-              }
-            });
+        .ifBound(name -> {
+          if (!name.isBlank()) {
+            builder.name(name);
+          }
+        });
     Binder.get(environment)
         .bind("ratiskv.strict-transactions", Boolean.class)
         .ifBound(builder::strictTransactions);

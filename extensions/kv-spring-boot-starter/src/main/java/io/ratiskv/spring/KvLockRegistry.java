@@ -107,20 +107,18 @@ final class KvLockRegistry implements LockRegistry {
 
     @Override
     public void lock() {
-      attempt(
-          lock -> {
-            lock.lock();
-            return true;
-          });
+      attempt(lock -> {
+        lock.lock();
+        return true;
+      });
     }
 
     @Override
     public void lockInterruptibly() throws InterruptedException {
-      attempt(
-          lock -> {
-            lock.lockInterruptibly();
-            return true;
-          });
+      attempt(lock -> {
+        lock.lockInterruptibly();
+        return true;
+      });
     }
 
     @Override

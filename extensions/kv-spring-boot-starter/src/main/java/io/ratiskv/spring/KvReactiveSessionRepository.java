@@ -82,11 +82,10 @@ record KvReactiveSessionRepository(AsyncKvClient kv, SessionFormat format, Sessi
         .concatMap(this::get)
         .mapNotNull(format::read)
         .next()
-        .flatMap(
-            theirs -> {
-              session.merge(theirs);
-              return write(session);
-            });
+        .flatMap(theirs -> {
+          session.merge(theirs);
+          return write(session);
+        });
   }
 
   private Mono<Void> renew(KvSession session) {

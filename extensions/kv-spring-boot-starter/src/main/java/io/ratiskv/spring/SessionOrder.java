@@ -56,13 +56,12 @@ final class SessionOrder {
     List<CompletableFuture<Void>> earlier = new ArrayList<>();
     List<KvSession> saving = new ArrayList<>();
     synchronized (this) {
-      saves.forEach(
-          (session, its) -> {
-            if (its.ids.contains(id) || session.getId().equals(id)) {
-              saving.add(session);
-              earlier.add(its.last);
-            }
-          });
+      saves.forEach((session, its) -> {
+        if (its.ids.contains(id) || session.getId().equals(id)) {
+          saving.add(session);
+          earlier.add(its.last);
+        }
+      });
       // Later saves of these sessions wait too, whatever their ids are by then.
       saving.forEach(
           session -> saves.computeIfPresent(session, (s, its) -> new Saves(ended, its.ids)));
@@ -82,9 +81,8 @@ final class SessionOrder {
         ended,
         () -> {
           deletions.remove(id, ended);
-          saving.forEach(
-              session ->
-                  saves.computeIfPresent(session, (s, its) -> its.last == ended ? null : its));
+          saving.forEach(session ->
+              saves.computeIfPresent(session, (s, its) -> its.last == ended ? null : its));
         });
   }
 
@@ -96,14 +94,13 @@ final class SessionOrder {
     return Mono.fromFuture(
         CompletableFuture.allOf(earlier.toArray(CompletableFuture<?>[]::new))
             .thenCompose(turn -> operation.get().toFuture())
-            .whenComplete(
-                (result, failure) -> {
-                  synchronized (this) {
-                    forget.run();
-                  }
-                  // Not on this stack, which a long queue of saves would overflow.
-                  var _ = Schedulers.parallel().schedule(() -> ended.complete(null));
-                }),
+            .whenComplete((result, failure) -> {
+              synchronized (this) {
+                forget.run();
+              }
+              // Not on this stack, which a long queue of saves would overflow.
+              var _ = Schedulers.parallel().schedule(() -> ended.complete(null));
+            }),
         true);
   }
 }

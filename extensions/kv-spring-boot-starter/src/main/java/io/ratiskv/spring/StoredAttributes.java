@@ -64,14 +64,13 @@ final class StoredAttributes {
               .filter(
                   each -> sharing.contains(each.getKey()) || sharedBefore.contains(each.getValue()))
               .anyMatch(each -> !each.getValue().hasSameLayout(after.get(each.getKey())));
-      unchanged.forEach(
-          (i, value) -> {
-            // Even an attribute with equal bytes may be shared through a field that is unknown
-            // here.
-            if (isLossy || !sharing.contains(i)) {
-              after.set(i, value);
-            }
-          });
+      unchanged.forEach((i, value) -> {
+        // Even an attribute with equal bytes may be shared through a field that is unknown
+        // here.
+        if (isLossy || !sharing.contains(i)) {
+          after.set(i, value);
+        }
+      });
       return session.toStream();
     } catch (IOException | IndexOutOfBoundsException | StackOverflowError e) {
       LOG.debug("Cannot separate the attributes of a session, so all are serialized again", e);

@@ -138,12 +138,10 @@ class DataModellingTest {
     assertThat(shop.placeOrder(key, "pears")).isTrue();
     assertThat(shop.placeOrder(key(42, 1), "plums")).isFalse();
 
-    assertThatThrownBy(
-            () ->
-                shop.publishNext(
-                    event -> {
-                      throw new IllegalStateException("the broker is down");
-                    }))
+    assertThatThrownBy(() ->
+            shop.publishNext(event -> {
+              throw new IllegalStateException("the broker is down");
+            }))
         .hasMessage("the broker is down");
     List<OrderKey> published = new ArrayList<>();
     shop.publishNext(published::add);

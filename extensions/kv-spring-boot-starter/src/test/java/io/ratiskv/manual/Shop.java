@@ -58,12 +58,11 @@ final class Shop {
 
   boolean reserve(String item, long count, long customer) {
     try {
-      return kv.transact(
-          tx -> {
-            tx.map(stock).increment(item, -count, 0, Long.MAX_VALUE);
-            tx.increment("shop/reserved/" + customer, count, 0, 100);
-            return true;
-          });
+      return kv.transact(tx -> {
+        tx.map(stock).increment(item, -count, 0, Long.MAX_VALUE);
+        tx.increment("shop/reserved/" + customer, count, 0, 100);
+        return true;
+      });
     } catch (RefusedException e) {
       if (e.code() != RefusedException.Code.OUT_OF_BOUNDS) {
         throw e;
@@ -73,20 +72,19 @@ final class Shop {
   }
 
   boolean setEmail(long id, String email) {
-    return kv.transact(
-        tx -> {
-          Long owner = tx.map(idsByEmail).get(email);
-          if (owner != null) {
-            return owner == id;
-          }
-          Customer old = tx.map(customers).get(id);
-          if (old != null) {
-            tx.map(idsByEmail).delete(old.email());
-          }
-          tx.map(idsByEmail).put(email, id);
-          tx.map(customers).put(id, new Customer(email, old == null ? 0 : old.credit()));
-          return true;
-        });
+    return kv.transact(tx -> {
+      Long owner = tx.map(idsByEmail).get(email);
+      if (owner != null) {
+        return owner == id;
+      }
+      Customer old = tx.map(customers).get(id);
+      if (old != null) {
+        tx.map(idsByEmail).delete(old.email());
+      }
+      tx.map(idsByEmail).put(email, id);
+      tx.map(customers).put(id, new Customer(email, old == null ? 0 : old.credit()));
+      return true;
+    });
   }
 
   Optional<Map.Entry<OrderKey, Order>> newestOrder(ReadView view, long customer) {
@@ -98,23 +96,22 @@ final class Shop {
   }
 
   boolean placeOrder(OrderKey key, String item) {
-    return kv.transact(
-        tx -> {
-          Fetched rows = tx.fetch(orders.key(key), customers.key(key.customer()), prices.key(item));
-          if (rows.get(orders, key) != null) {
-            return true;
-          }
-          Customer customer = rows.get(customers, key.customer());
-          Long price = rows.get(prices, item);
-          if (customer == null || price == null || customer.credit() < price) {
-            return false;
-          }
-          tx.map(customers)
-              .put(key.customer(), new Customer(customer.email(), customer.credit() - price));
-          tx.map(orders).put(key, new Order(item, price));
-          outbox.add(tx, key);
-          return true;
-        });
+    return kv.transact(tx -> {
+      Fetched rows = tx.fetch(orders.key(key), customers.key(key.customer()), prices.key(item));
+      if (rows.get(orders, key) != null) {
+        return true;
+      }
+      Customer customer = rows.get(customers, key.customer());
+      Long price = rows.get(prices, item);
+      if (customer == null || price == null || customer.credit() < price) {
+        return false;
+      }
+      tx.map(customers)
+          .put(key.customer(), new Customer(customer.email(), customer.credit() - price));
+      tx.map(orders).put(key, new Order(item, price));
+      outbox.add(tx, key);
+      return true;
+    });
   }
 
   void publishNext(Consumer<OrderKey> broker) throws InterruptedException {
@@ -125,16 +122,15 @@ final class Shop {
   }
 
   void deleteCustomer(long id) {
-    kv.transact(
-        tx -> {
-          Customer old = tx.map(customers).get(id);
-          if (old != null) {
-            tx.map(customers).delete(id);
-            tx.map(idsByEmail).delete(old.email());
-            cleanups.add(tx, id);
-          }
-          return null;
-        });
+    kv.transact(tx -> {
+      Customer old = tx.map(customers).get(id);
+      if (old != null) {
+        tx.map(customers).delete(id);
+        tx.map(idsByEmail).delete(old.email());
+        cleanups.add(tx, id);
+      }
+      return null;
+    });
   }
 
   void cleanUpNext() throws InterruptedException {
@@ -146,9 +142,8 @@ final class Shop {
 
   long creditAndSales() {
     return kv.withTimeout(Duration.ofMinutes(1))
-        .read(
-            view ->
-                view.map(customers).stream().mapToLong(row -> row.getValue().credit()).sum()
-                    + view.map(orders).stream().mapToLong(row -> row.getValue().cents()).sum());
+        .read(view ->
+            view.map(customers).stream().mapToLong(row -> row.getValue().credit()).sum()
+                + view.map(orders).stream().mapToLong(row -> row.getValue().cents()).sum());
   }
 }

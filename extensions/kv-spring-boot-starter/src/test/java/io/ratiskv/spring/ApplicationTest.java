@@ -94,17 +94,15 @@ class ApplicationTest {
     client.get("untraced");
     Observation.createNotStarted("request", registry)
         .contextualName("request")
-        .observe(
-            () -> {
-              client.transact(
-                  tx -> {
-                    tx.put("traced", tx.get("traced").valueAsString("secret"));
-                    return null;
-                  });
-              assertThatThrownBy(() -> client.transact(tx -> Long.parseLong("secret")))
-                  .isInstanceOf(NumberFormatException.class);
-              client.async().delete("traced").join();
-            });
+        .observe(() -> {
+          client.transact(tx -> {
+            tx.put("traced", tx.get("traced").valueAsString("secret"));
+            return null;
+          });
+          assertThatThrownBy(() -> client.transact(tx -> Long.parseLong("secret")))
+              .isInstanceOf(NumberFormatException.class);
+          client.async().delete("traced").join();
+        });
 
     assertThat(spans)
         .containsExactly(

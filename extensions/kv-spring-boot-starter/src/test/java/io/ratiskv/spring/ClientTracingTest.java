@@ -25,12 +25,11 @@ class ClientTracingTest {
       registry
           .observationConfig()
           .observationHandler(context -> true)
-          .observationPredicate(
-              (name, context) -> {
-                observed.add(name);
-                var _ = kv.async().get("untraced/" + name);
-                return true;
-              });
+          .observationPredicate((name, context) -> {
+            observed.add(name);
+            var _ = kv.async().get("untraced/" + name);
+            return true;
+          });
       return registry;
     }
 
@@ -38,10 +37,9 @@ class ClientTracingTest {
     InitializingBean warmUp(KvClient kv, ObservationRegistry registry) {
       return () ->
           Observation.createNotStarted("startup", registry)
-              .observe(
-                  () -> {
-                    var _ = kv.async().get("key");
-                  });
+              .observe(() -> {
+                var _ = kv.async().get("key");
+              });
     }
   }
 
@@ -52,9 +50,8 @@ class ClientTracingTest {
         .withUserConfiguration(Application.class)
         .withPropertyValues(
             "ratiskv.endpoints=127.0.0.1:" + FreePorts.next(1).get(0), "ratiskv.timeout=100ms")
-        .run(
-            context ->
-                assertThat(context.getBean(Application.class).observed)
-                    .containsExactly("startup", MicrometerCallTracer.NAME));
+        .run(context ->
+            assertThat(context.getBean(Application.class).observed)
+                .containsExactly("startup", MicrometerCallTracer.NAME));
   }
 }

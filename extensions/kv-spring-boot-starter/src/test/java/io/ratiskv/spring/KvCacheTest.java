@@ -220,13 +220,12 @@ class KvCacheTest {
 
   @Test
   void thePlaceholderOfACrashedLoadDoesNotKeepTheNextOneFromCaching() {
-    assertThatThrownBy(
-            () ->
-                cache.get(
-                    "a",
-                    () -> {
-                      throw new LinkageError();
-                    }))
+    assertThatThrownBy(() ->
+            cache.get(
+                "a",
+                () -> {
+                  throw new LinkageError();
+                }))
         .isInstanceOf(LinkageError.class);
     assertThat(kv.get("cache/products/a").found()).isTrue();
     assertThat(there.get("a")).isNull();
@@ -293,11 +292,10 @@ class KvCacheTest {
     Cache blobs = instances.get(0).getCache("blobs");
     await()
         .atMost(Duration.ofMinutes(1))
-        .until(
-            () -> {
-              blobs.put("newest", new byte[10_000]);
-              return blobs.get("newest") != null;
-            });
+        .until(() -> {
+          blobs.put("newest", new byte[10_000]);
+          return blobs.get("newest") != null;
+        });
     assertThat(blobs.get(0)).isNull();
     instances.forEach(KvCacheManager::destroy);
   }
@@ -369,13 +367,12 @@ class KvCacheTest {
 
   @Test
   void aFailedLoadCachesNothing() {
-    assertThatThrownBy(
-            () ->
-                cache.get(
-                    "a",
-                    () -> {
-                      throw new IllegalStateException("no products");
-                    }))
+    assertThatThrownBy(() ->
+            cache.get(
+                "a",
+                () -> {
+                  throw new IllegalStateException("no products");
+                }))
         .isInstanceOf(Cache.ValueRetrievalException.class)
         .hasRootCauseMessage("no products");
     assertThat(cache.get("a", () -> 2)).isEqualTo(2);

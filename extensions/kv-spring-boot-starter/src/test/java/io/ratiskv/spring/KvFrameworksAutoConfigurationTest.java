@@ -76,22 +76,18 @@ class KvFrameworksAutoConfigurationTest {
   void anApplicationWithAllFeaturesStartsWhileTheClusterIsDown() {
     runner
         .withPropertyValues("ratiskv.cache.time-to-live=1m", "ratiskv.sessions.events=true")
-        .run(
-            context -> {
-              for (Class<?> part : PARTS) {
-                assertThat(context).hasSingleBean(part);
-              }
-              assertThat(log.lines()).noneMatch(line -> line.contains("does not provide"));
-              assertThat(context.getBean(SessionEvents.class).isRunning()).isTrue();
-              assertThat(context).hasSingleBean(SessionOutageFilter.class);
-              assertThat(context.getBean(KvLeaderEvents.class).isRunning()).isTrue();
-              assertThat(
-                      context
-                          .getBean(SessionRepository.class)
-                          .createSession()
-                          .getMaxInactiveInterval())
-                  .isEqualTo(Duration.ofMinutes(5));
-            });
+        .run(context -> {
+          for (Class<?> part : PARTS) {
+            assertThat(context).hasSingleBean(part);
+          }
+          assertThat(log.lines()).noneMatch(line -> line.contains("does not provide"));
+          assertThat(context.getBean(SessionEvents.class).isRunning()).isTrue();
+          assertThat(context).hasSingleBean(SessionOutageFilter.class);
+          assertThat(context.getBean(KvLeaderEvents.class).isRunning()).isTrue();
+          assertThat(
+                  context.getBean(SessionRepository.class).createSession().getMaxInactiveInterval())
+              .isEqualTo(Duration.ofMinutes(5));
+        });
   }
 
   @Test
@@ -100,13 +96,12 @@ class KvFrameworksAutoConfigurationTest {
         .withClassLoader(
             new FilteredClassLoader(
                 "net.javacrumbs", "org.springframework.integration", "org.springframework.session"))
-        .run(
-            context -> {
-              assertThat(context).hasSingleBean(KvClient.class);
-              for (Class<?> part : PARTS) {
-                assertThat(context).doesNotHaveBean(part);
-              }
-            });
+        .run(context -> {
+          assertThat(context).hasSingleBean(KvClient.class);
+          for (Class<?> part : PARTS) {
+            assertThat(context).doesNotHaveBean(part);
+          }
+        });
   }
 
   @Test
@@ -117,12 +112,11 @@ class KvFrameworksAutoConfigurationTest {
             Stream.of("cache", "sessions", "shedlock", "locks", "metadata", "leaders")
                 .map(part -> "ratiskv." + part + ".enabled=false")
                 .toArray(String[]::new))
-        .run(
-            context -> {
-              for (Class<?> part : PARTS) {
-                assertThat(context).doesNotHaveBean(part);
-              }
-            });
+        .run(context -> {
+          for (Class<?> part : PARTS) {
+            assertThat(context).doesNotHaveBean(part);
+          }
+        });
   }
 
   @Test
@@ -175,24 +169,22 @@ class KvFrameworksAutoConfigurationTest {
   @ValueSource(strings = {"cache", "sessions", "shedlock", "locks", "metadata", "leaders"})
   void anApplicationWithoutANameDoesNotStartWithAFeatureThatStoresKeys(String feature) {
     nameless(feature)
-        .run(
-            context ->
-                assertThat(context)
-                    .getFailure()
-                    .rootCause()
-                    .hasMessageContainingAll(
-                        "spring.application.name",
-                        "ratiskv.key-prefix=spring/",
-                        "ratiskv." + feature + ".enabled=false"));
+        .run(context ->
+            assertThat(context)
+                .getFailure()
+                .rootCause()
+                .hasMessageContainingAll(
+                    "spring.application.name",
+                    "ratiskv.key-prefix=spring/",
+                    "ratiskv." + feature + ".enabled=false"));
   }
 
   @Test
   void aWebFluxApplicationWithAnEmptyNameDoesNotStart() {
     reactive
         .withPropertyValues("spring.application.name=")
-        .run(
-            context ->
-                assertThat(context).getFailure().rootCause().hasMessageContaining("has no name"));
+        .run(context ->
+            assertThat(context).getFailure().rootCause().hasMessageContaining("has no name"));
   }
 
   @Test
@@ -201,10 +193,9 @@ class KvFrameworksAutoConfigurationTest {
     for (String prefix : List.of("spring/", "")) {
       nameless("sessions")
           .withPropertyValues("ratiskv.key-prefix=" + prefix)
-          .run(
-              context ->
-                  assertThat(context.getBean(SessionFormat.class).prefix())
-                      .isEqualTo(prefix + "sessions/"));
+          .run(context ->
+              assertThat(context.getBean(SessionFormat.class).prefix())
+                  .isEqualTo(prefix + "sessions/"));
     }
   }
 
@@ -212,11 +203,10 @@ class KvFrameworksAutoConfigurationTest {
   void anApplicationWithAnInvalidCacheTtlDoesNotStart() {
     runner
         .withPropertyValues("ratiskv.cache.time-to-live=0")
-        .run(
-            context ->
-                assertThat(context)
-                    .getFailure()
-                    .hasStackTraceContaining("ratiskv.cache.time-to-live must be a duration"));
+        .run(context ->
+            assertThat(context)
+                .getFailure()
+                .hasStackTraceContaining("ratiskv.cache.time-to-live must be a duration"));
   }
 
   @Test
@@ -225,33 +215,29 @@ class KvFrameworksAutoConfigurationTest {
         .withConfiguration(AutoConfigurations.of(WebFluxAutoConfiguration.class))
         .withPropertyValues("server.reactive.session.cookie.name=SHOP")
         .withConfiguration(AutoConfigurations.of(WebSessionIdResolverAutoConfiguration.class))
-        .run(
-            context -> {
-              DefaultWebSessionManager manager = context.getBean(DefaultWebSessionManager.class);
-              assertThat(manager.getSessionStore())
-                  .isInstanceOf(SpringSessionWebSessionStore.class);
-              assertThat(manager.getSessionStore().createWebSession().block().getMaxIdleTime())
-                  .hasMinutes(5);
-              assertThat(manager.getSessionIdResolver()).extracting("cookieName").isEqualTo("SHOP");
-            });
+        .run(context -> {
+          DefaultWebSessionManager manager = context.getBean(DefaultWebSessionManager.class);
+          assertThat(manager.getSessionStore()).isInstanceOf(SpringSessionWebSessionStore.class);
+          assertThat(manager.getSessionStore().createWebSession().block().getMaxIdleTime())
+              .hasMinutes(5);
+          assertThat(manager.getSessionIdResolver()).extracting("cookieName").isEqualTo("SHOP");
+        });
   }
 
   @Test
   void aWebFluxApplicationWithoutASessionManagerGetsOne() {
-    reactive.run(
-        context ->
-            assertThat(context.getBean(DefaultWebSessionManager.class).getSessionStore())
-                .isInstanceOf(SpringSessionWebSessionStore.class));
+    reactive.run(context ->
+        assertThat(context.getBean(DefaultWebSessionManager.class).getSessionStore())
+            .isInstanceOf(SpringSessionWebSessionStore.class));
   }
 
   @Test
   void aWebFluxApplicationIsWarnedIfItsOwnManagerKeepsSessionsInMemory() {
     reactive
         .withBean("webSessionManager", DefaultWebSessionManager.class)
-        .run(
-            context ->
-                assertThat(context.getBean(DefaultWebSessionManager.class).getSessionStore())
-                    .isInstanceOf(InMemoryWebSessionStore.class));
+        .run(context ->
+            assertThat(context.getBean(DefaultWebSessionManager.class).getSessionStore())
+                .isInstanceOf(InMemoryWebSessionStore.class));
     assertThat(log.lines()).anyMatch(line -> line.startsWith("WARN Web sessions stay in memory"));
   }
 
@@ -269,20 +255,15 @@ class KvFrameworksAutoConfigurationTest {
     runner
         .withConfiguration(AutoConfigurations.of(OtherLibrary.class))
         .withBean("leaderEvents", String.class, () -> "the application's own")
-        .withInitializer(
-            context ->
-                context.addBeanFactoryPostProcessor(
-                    beans -> {
-                      assertThat(beans.getType("metadataStore"))
-                          .isEqualTo(ConcurrentMetadataStore.class);
-                      assertThat(beans.getType("lockProvider"))
-                          .isEqualTo(ExtensibleLockProvider.class);
-                    }))
-        .run(
-            context ->
-                assertThat(context)
-                    .getBean(LockRegistry.class)
-                    .isInstanceOf(DefaultLockRegistry.class));
+        .withInitializer(context ->
+            context.addBeanFactoryPostProcessor(beans -> {
+              assertThat(beans.getType("metadataStore")).isEqualTo(ConcurrentMetadataStore.class);
+              assertThat(beans.getType("lockProvider")).isEqualTo(ExtensibleLockProvider.class);
+            }))
+        .run(context ->
+            assertThat(context)
+                .getBean(LockRegistry.class)
+                .isInstanceOf(DefaultLockRegistry.class));
   }
 
   @Test

@@ -127,11 +127,10 @@ class RandomSessionsTest {
     }
     Map<String, Object> actual = attributes(rename(kept, "ItemV1", "ItemV2"));
     assertThat(actual.keySet()).as("seed %d", seed).isEqualTo(expected.keySet());
-    actual.forEach(
-        (name, value) ->
-            assertThat(describe(value))
-                .as("%s of seed %d", name, seed)
-                .isEqualTo(describe(expected.get(name))));
+    actual.forEach((name, value) ->
+        assertThat(describe(value))
+            .as("%s of seed %d", name, seed)
+            .isEqualTo(describe(expected.get(name))));
     return isSeparable;
   }
 }

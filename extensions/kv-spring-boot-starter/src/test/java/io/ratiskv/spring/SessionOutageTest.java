@@ -71,11 +71,10 @@ class SessionOutageTest {
 
   @Test
   void aRequestThatCannotSaveItsSessionWaitsOnceAndGetsItsErrorPage() throws Exception {
-    assertFails(
-        (in, out) -> {
-          in.getSession().setAttribute("user", "anna");
-          out.flushBuffer();
-        });
+    assertFails((in, out) -> {
+      in.getSession().setAttribute("user", "anna");
+      out.flushBuffer();
+    });
     request.setDispatcherType(DispatcherType.ERROR);
     dispatch((in, out) -> out.getWriter().append("sorry").flush());
     assertThat(response.getContentAsString()).isEqualTo("sorry");
@@ -84,13 +83,12 @@ class SessionOutageTest {
 
   @Test
   void anExceptionHandlerCanReportTheFailedSave() throws Exception {
-    dispatch(
-        (in, out) -> {
-          in.getSession().setAttribute("user", "anna");
-          assertThatThrownBy(out::flushBuffer).isInstanceOf(KvException.class);
-          out.setStatus(503);
-          out.flushBuffer();
-        });
+    dispatch((in, out) -> {
+      in.getSession().setAttribute("user", "anna");
+      assertThatThrownBy(out::flushBuffer).isInstanceOf(KvException.class);
+      out.setStatus(503);
+      out.flushBuffer();
+    });
     assertThat(response.getStatus()).isEqualTo(503);
     assertTimeouts(1);
   }

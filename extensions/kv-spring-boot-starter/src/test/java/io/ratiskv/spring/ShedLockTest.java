@@ -85,16 +85,15 @@ class ShedLockTest {
     DefaultLockingTaskExecutor executor = new DefaultLockingTaskExecutor(locks);
     IntStream.range(0, 50)
         .parallel()
-        .forEach(
-            i ->
-                executor.executeWithLock(
-                    (Runnable)
-                        () -> {
-                          assertThat(running.incrementAndGet()).isEqualTo(1);
-                          runs.incrementAndGet();
-                          running.decrementAndGet();
-                        },
-                    new LockConfiguration(ClockProvider.now(), "busy", MINUTE, Duration.ZERO)));
+        .forEach(i ->
+            executor.executeWithLock(
+                (Runnable)
+                    () -> {
+                      assertThat(running.incrementAndGet()).isEqualTo(1);
+                      runs.incrementAndGet();
+                      running.decrementAndGet();
+                    },
+                new LockConfiguration(ClockProvider.now(), "busy", MINUTE, Duration.ZERO)));
     assertThat(runs).hasPositiveValue();
   }
 }

@@ -83,11 +83,10 @@ class SpringCallbackFailuresTest extends CallbackFailures {
       Place<SpringCallbackFailuresTest> place, Supplier<Throwable> kind) throws Throwable {
     run(kind, () -> place.check(this), SpringCallbackFailuresTest::gauge);
 
-    kv.transact(
-        tx -> {
-          tx.put(key, "works");
-          return null;
-        });
+    kv.transact(tx -> {
+      tx.put(key, "works");
+      return null;
+    });
     assertThat(result(kv.async().get(key)).valueAsString()).isEqualTo("works");
   }
 

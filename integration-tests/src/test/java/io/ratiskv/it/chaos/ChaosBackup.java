@@ -47,11 +47,10 @@ final class ChaosBackup implements AutoCloseable {
             LOG::info,
             (file, summary) -> backupIndex.set(summary.index()));
     task =
-        new FutureTask<>(
-            () -> {
-              backup.run();
-              return true;
-            });
+        new FutureTask<>(() -> {
+          backup.run();
+          return true;
+        });
     thread = new Thread(task, "continuous-backup");
     thread.start();
     Eventually.until("the first full backup", () -> backupIndex.get() >= 0 || task.isDone());
@@ -92,8 +91,7 @@ final class ChaosBackup implements AutoCloseable {
   private boolean isNewestReached() throws IOException {
     List<Inventory.Range> ranges = inventory().ranges();
     long newest = backupIndex.get();
-    return ranges.getLast().first().index() < newest
-        && ranges.getLast().last().index() >= newest;
+    return ranges.getLast().first().index() < newest && ranges.getLast().last().index() >= newest;
   }
 
   private Inventory inventory() throws IOException {

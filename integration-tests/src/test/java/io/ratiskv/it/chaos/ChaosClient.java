@@ -116,28 +116,26 @@ final class ChaosClient implements AutoCloseable {
       Function<R, Output> answer,
       Function<Resolution.Applied, Output> resolution,
       Random random) {
-    return sent.handle(
-        (result, failure) ->
-            failure == null
-                ? ok(call, answer.apply(result))
-                : failed(call, failure, resolution, random));
+    return sent.handle((result, failure) ->
+        failure == null
+            ? ok(call, answer.apply(result))
+            : failed(call, failure, resolution, random));
   }
 
   CompletableFuture<Ended> get(String key) {
     Call call = history.get(number, key);
     long callNanos = System.nanoTime();
     return send(() -> kv.get(key), () -> kv.async().get(key))
-        .handle(
-            (result, failure) -> {
-              if (failure != null) {
-                call.info();
-                var _ = ExpectedFailures.of(failure);
-                return Ended.FAILED;
-              }
-              watch.readAnswered(callNanos);
-              String value = result.found() ? result.valueAsString() : "";
-              return ok(call, Output.read(result.found(), value, result.version()));
-            });
+        .handle((result, failure) -> {
+          if (failure != null) {
+            call.info();
+            var _ = ExpectedFailures.of(failure);
+            return Ended.FAILED;
+          }
+          watch.readAnswered(callNanos);
+          String value = result.found() ? result.valueAsString() : "";
+          return ok(call, Output.read(result.found(), value, result.version()));
+        });
   }
 
   private static Ended ok(Call call, Output output) {
@@ -172,16 +170,15 @@ final class ChaosClient implements AutoCloseable {
     return kv.async()
         .withTimeout(RESOLVE_TIMEOUT)
         .resolve(id)
-        .handle(
-            (resolution, failure) -> {
-              if (failure == null) {
-                resolution.handle(new Settle(call, output));
-              } else {
-                call.info();
-                var _ = ExpectedFailures.of(failure);
-              }
-              return null;
-            });
+        .handle((resolution, failure) -> {
+          if (failure == null) {
+            resolution.handle(new Settle(call, output));
+          } else {
+            call.info();
+            var _ = ExpectedFailures.of(failure);
+          }
+          return null;
+        });
   }
 
   /** Completes a recorded call according to its resolution. */

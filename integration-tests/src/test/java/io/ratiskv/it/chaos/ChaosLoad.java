@@ -97,15 +97,14 @@ final class ChaosLoad implements AutoCloseable {
     }
     var _ =
         call(client, random)
-            .whenComplete(
-                (ended, failure) -> {
-                  if (failure != null) {
-                    broken.compareAndSet(null, failure);
-                    running.arriveAndDeregister();
-                  } else {
-                    after(ended, client, random);
-                  }
-                });
+            .whenComplete((ended, failure) -> {
+              if (failure != null) {
+                broken.compareAndSet(null, failure);
+                running.arriveAndDeregister();
+              } else {
+                after(ended, client, random);
+              }
+            });
   }
 
   private CompletableFuture<ChaosClient.Ended> call(ChaosClient client, Random random) {
@@ -128,13 +127,12 @@ final class ChaosLoad implements AutoCloseable {
       var _ =
           ended
               .settled()
-              .whenComplete(
-                  (settled, failure) -> {
-                    if (failure != null) {
-                      broken.compareAndSet(null, failure);
-                    }
-                    running.arriveAndDeregister();
-                  });
+              .whenComplete((settled, failure) -> {
+                if (failure != null) {
+                  broken.compareAndSet(null, failure);
+                }
+                running.arriveAndDeregister();
+              });
     }
     int pause = ended.ok() ? random.nextInt(MAX_PAUSE_MILLIS) : FAILED_PAUSE_MILLIS;
     var _ = timer.schedule(() -> next(client, random), pause, TimeUnit.MILLISECONDS);

@@ -47,12 +47,10 @@ final class SoakTable {
     for (Event event : Event.values()) {
       text.append(String.format("  %-26s %8d%n", event, coverage.of(event)));
     }
-    faults.forEach(
-        (name, struck) ->
-            text.append(
-                String.format(
-                    "  %-26s %8d times, %d with effect%n",
-                    name, struck.times(), struck.effective())));
+    faults.forEach((name, struck) ->
+        text.append(
+            String.format(
+                "  %-26s %8d times, %d with effect%n", name, struck.times(), struck.effective())));
     return text.toString();
   }
 }

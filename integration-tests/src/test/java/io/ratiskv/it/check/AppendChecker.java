@@ -52,12 +52,11 @@ public final class AppendChecker {
       byKey.computeIfAbsent(operation.key(), key -> new ArrayList<>()).add(operation);
     }
     List<Violation> all = new ArrayList<>();
-    byKey.forEach(
-        (key, operations) -> {
-          Violations found = new Violations(key);
-          new AppendedKey(key, operations, appends, found).check(clientOrder);
-          all.addAll(found.list());
-        });
+    byKey.forEach((key, operations) -> {
+      Violations found = new Violations(key);
+      new AppendedKey(key, operations, appends, found).check(clientOrder);
+      all.addAll(found.list());
+    });
     return all;
   }
 

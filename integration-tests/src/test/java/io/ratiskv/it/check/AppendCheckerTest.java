@@ -23,16 +23,15 @@ class AppendCheckerTest {
             .operations();
     assertThat(AppendChecker.check(history))
         .singleElement()
-        .satisfies(
-            violation -> {
-              assertThat(violation.key()).isEqualTo("k");
-              assertThat(violation.operations()).containsExactly(history.get(1), history.get(2));
-              assertThat(violation)
-                  .asString()
-                  .startsWith("STALE_READ in k: ")
-                  .contains("#1 client 2 append k \"[c2:1]\" -> ok [20..30 ns]")
-                  .contains("#2 client 3 get k -> \"[c1:1]\" [40..50 ns]");
-            });
+        .satisfies(violation -> {
+          assertThat(violation.key()).isEqualTo("k");
+          assertThat(violation.operations()).containsExactly(history.get(1), history.get(2));
+          assertThat(violation)
+              .asString()
+              .startsWith("STALE_READ in k: ")
+              .contains("#1 client 2 append k \"[c2:1]\" -> ok [20..30 ns]")
+              .contains("#2 client 3 get k -> \"[c1:1]\" [40..50 ns]");
+        });
   }
 
   @Test

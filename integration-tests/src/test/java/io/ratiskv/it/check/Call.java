@@ -77,15 +77,14 @@ public final class Call {
       failed(e);
       throw e;
     }
-    return answer.whenComplete(
-        (result, failure) -> {
-          long now = history.nowNanos();
-          if (failure == null) {
-            end(Status.OK, now, output.apply(result));
-          } else {
-            failed(failure);
-          }
-        });
+    return answer.whenComplete((result, failure) -> {
+      long now = history.nowNanos();
+      if (failure == null) {
+        end(Status.OK, now, output.apply(result));
+      } else {
+        failed(failure);
+      }
+    });
   }
 
   /** Records that the call succeeded. */

@@ -84,16 +84,12 @@ class GeneratedHistoriesTest {
   /** Removes the versions, which the oracle ignores. */
   private static List<Operation> withoutVersions(List<Operation> history) {
     return history.stream()
-        .map(
-            o ->
-                Change.answer(
-                    o,
-                    o.status(),
-                    new Output(
-                        o.output().found(),
-                        o.output().value(),
-                        Output.UNSAID,
-                        o.output().length())))
+        .map(o ->
+            Change.answer(
+                o,
+                o.status(),
+                new Output(
+                    o.output().found(), o.output().value(), Output.UNSAID, o.output().length())))
         .toList();
   }
 

@@ -28,17 +28,16 @@ class HistoryTest {
     assertThat(answer).isEqualTo("v");
     assertThat(history.operations())
         .singleElement()
-        .satisfies(
-            operation -> {
-              assertThat(operation.number()).isZero();
-              assertThat(operation.client()).isEqualTo(4);
-              assertThat(operation.kind()).isEqualTo(Kind.GET);
-              assertThat(operation.key()).isEqualTo("k");
-              assertThat(operation.status()).isEqualTo(Status.OK);
-              assertThat(operation.output()).isEqualTo(Output.read(true, "v", 9));
-              assertThat(operation.callNanos()).isNotNegative();
-              assertThat(operation.returnNanos()).isLessThan(Operation.NEVER);
-            });
+        .satisfies(operation -> {
+          assertThat(operation.number()).isZero();
+          assertThat(operation.client()).isEqualTo(4);
+          assertThat(operation.kind()).isEqualTo(Kind.GET);
+          assertThat(operation.key()).isEqualTo("k");
+          assertThat(operation.status()).isEqualTo(Status.OK);
+          assertThat(operation.output()).isEqualTo(Output.read(true, "v", 9));
+          assertThat(operation.callNanos()).isNotNegative();
+          assertThat(operation.returnNanos()).isLessThan(Operation.NEVER);
+        });
   }
 
   @Test
@@ -75,13 +74,12 @@ class HistoryTest {
   private void fails(RuntimeException failure) {
     Call call = history.put(1, "k", "x");
     assertThatExceptionOfType(failure.getClass())
-        .isThrownBy(
-            () ->
-                call.sync(
-                    () -> {
-                      throw failure;
-                    },
-                    answer -> Output.NONE));
+        .isThrownBy(() ->
+            call.sync(
+                () -> {
+                  throw failure;
+                },
+                answer -> Output.NONE));
   }
 
   private void failsLater(Throwable failure) {
@@ -96,13 +94,12 @@ class HistoryTest {
   void aCallThatIsNeverSentIsRecorded() {
     Call call = history.put(1, "k", "x");
     assertThatIllegalStateException()
-        .isThrownBy(
-            () ->
-                call.async(
-                    () -> {
-                      throw new IllegalStateException();
-                    },
-                    answer -> Output.NONE));
+        .isThrownBy(() ->
+            call.async(
+                () -> {
+                  throw new IllegalStateException();
+                },
+                answer -> Output.NONE));
     assertThat(history.operations()).extracting(Operation::status).containsExactly(Status.FAIL);
   }
 

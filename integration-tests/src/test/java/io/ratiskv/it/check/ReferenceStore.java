@@ -96,13 +96,12 @@ final class ReferenceStore {
   Map<String, Cell> at(long version, String prefix) {
     Map<String, Cell> found = new TreeMap<>();
     keys.subMap(prefix, prefix + Character.MAX_VALUE)
-        .forEach(
-            (key, cells) -> {
-              Map.Entry<Long, Cell> last = cells.floorEntry(version);
-              if (last != null && last.getValue().version() > 0) {
-                found.put(key, last.getValue());
-              }
-            });
+        .forEach((key, cells) -> {
+          Map.Entry<Long, Cell> last = cells.floorEntry(version);
+          if (last != null && last.getValue().version() > 0) {
+            found.put(key, last.getValue());
+          }
+        });
     return found;
   }
 }

@@ -91,13 +91,12 @@ public final class TransactionChecker {
   }
 
   private void replay() {
-    order.forEach(
-        (version, commit) -> {
-          Answer right = store.execute(commit.parts(), version);
-          if (commit.answer() != null && !commit.answer().equals(right)) {
-            found.add("the right answer is " + right + ": " + commit);
-          }
-        });
+    order.forEach((version, commit) -> {
+      Answer right = store.execute(commit.parts(), version);
+      if (commit.answer() != null && !commit.answer().equals(right)) {
+        found.add("the right answer is " + right + ": " + commit);
+      }
+    });
   }
 
   private void checkTime(List<Event> history) {

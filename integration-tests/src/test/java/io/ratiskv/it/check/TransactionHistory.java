@@ -135,12 +135,11 @@ public final class TransactionHistory {
     List<Transaction> attempts = new ArrayList<>();
     Status last = Status.OK;
     try {
-      kv.transact(
-          tx -> {
-            int number = attempts.size();
-            attempts.add(Transaction.getDefaultInstance());
-            return attempts.set(number, attempt(new RecordedTx(tx), mark + "/" + number, function));
-          });
+      kv.transact(tx -> {
+        int number = attempts.size();
+        attempts.add(Transaction.getDefaultInstance());
+        return attempts.set(number, attempt(new RecordedTx(tx), mark + "/" + number, function));
+      });
     } catch (KvException e) {
       last = e.outcome() == Outcome.NOT_APPLIED ? Status.FAIL : Status.INFO;
       throw e;
@@ -197,16 +196,15 @@ public final class TransactionHistory {
   /** Runs a function on a snapshot. */
   public void snapshot(KvClient kv, Consumer<RecordedView> function) {
     long call = nowNanos();
-    kv.read(
-        view -> {
-          RecordedView recorded = new RecordedView(view);
-          try {
-            function.accept(recorded);
-            return null;
-          } finally {
-            add(new Snapshot(recorded.seen, recorded.counts, call, nowNanos()));
-          }
-        });
+    kv.read(view -> {
+      RecordedView recorded = new RecordedView(view);
+      try {
+        function.accept(recorded);
+        return null;
+      } finally {
+        add(new Snapshot(recorded.seen, recorded.counts, call, nowNanos()));
+      }
+    });
   }
 
   private static Answer answer(Transaction parts, TransactionResult result) {

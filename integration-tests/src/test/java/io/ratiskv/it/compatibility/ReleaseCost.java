@@ -160,13 +160,12 @@ public final class ReleaseCost {
   }
 
   private boolean swap(String one, String other) {
-    return kv.transact(
-        tx -> {
-          byte[] first = tx.get(one).value();
-          tx.put(one, tx.get(other).value());
-          tx.put(other, first);
-          return true;
-        });
+    return kv.transact(tx -> {
+      byte[] first = tx.get(one).value();
+      tx.put(one, tx.get(other).value());
+      tx.put(other, first);
+      return true;
+    });
   }
 
   /** Starts idle clients with a lease each, whose renewals are spread over time. */
@@ -194,24 +193,22 @@ public final class ReleaseCost {
     Callable<?> job =
         () ->
             kv.withTimeout(Duration.ofMinutes(5))
-                .transact(
-                    tx -> {
-                      if (attempts.incrementAndGet() > 1) {
-                        retries.complete(null);
-                      }
-                      if (!isStopped.get()) {
-                        tx.put(prefix + "total", Integer.toString(tx.scan(all).size()));
-                        other.increment(prefix + "other", 1);
-                        LockSupport.parkNanos(SLOW_ATTEMPT.toNanos());
-                      }
-                      return null;
-                    });
+                .transact(tx -> {
+                  if (attempts.incrementAndGet() > 1) {
+                    retries.complete(null);
+                  }
+                  if (!isStopped.get()) {
+                    tx.put(prefix + "total", Integer.toString(tx.scan(all).size()));
+                    other.increment(prefix + "other", 1);
+                    LockSupport.parkNanos(SLOW_ATTEMPT.toNanos());
+                  }
+                  return null;
+                });
     Future<?> running = THREADS.submit(job);
-    resources.add(
-        () -> {
-          isStopped.set(true);
-          running.get();
-        });
+    resources.add(() -> {
+      isStopped.set(true);
+      running.get();
+    });
     resources.add(other);
     retries.get(1, TimeUnit.MINUTES);
   }

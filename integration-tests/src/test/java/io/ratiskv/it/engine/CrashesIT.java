@@ -144,15 +144,12 @@ class CrashesIT {
     for (Image image : images) {
       image
           .files()
-          .forEach(
-              (path, content) -> {
-                if (path.toString().matches(".*/sm/snapshot\\.[0-9_]+")) {
-                  int length = content.orElseThrow().limit();
-                  assertThat(length)
-                      .as("%s", path)
-                      .isEqualTo(lengths.merge(path, length, (a, b) -> a));
-                }
-              });
+          .forEach((path, content) -> {
+            if (path.toString().matches(".*/sm/snapshot\\.[0-9_]+")) {
+              int length = content.orElseThrow().limit();
+              assertThat(length).as("%s", path).isEqualTo(lengths.merge(path, length, (a, b) -> a));
+            }
+          });
     }
   }
 

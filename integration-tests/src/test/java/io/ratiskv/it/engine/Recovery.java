@@ -36,14 +36,13 @@ record Recovery(String what, Image image, Engine engine, int acknowledged) {
     ExecutorService threads = Executors.newFixedThreadPool(THREADS);
     try {
       for (Recovery each : all) {
-        threads.execute(
-            () -> {
-              try {
-                each.run(Files.createTempDirectory(directory, null), members, server, ports.get());
-              } catch (Throwable e) {
-                failures.put(each, e);
-              }
-            });
+        threads.execute(() -> {
+          try {
+            each.run(Files.createTempDirectory(directory, null), members, server, ports.get());
+          } catch (Throwable e) {
+            failures.put(each, e);
+          }
+        });
       }
       threads.shutdown();
       assertThat(threads.awaitTermination(10, TimeUnit.MINUTES)).isTrue();

@@ -19,20 +19,19 @@ final class Repeated implements AutoCloseable {
 
   private Repeated(Step step, boolean allowsFailedCalls) {
     task =
-        new FutureTask<>(
-            () -> {
-              while (!isClosed) {
-                try {
-                  step.run();
-                  completed.incrementAndGet();
-                } catch (KvException e) {
-                  if (!allowsFailedCalls) {
-                    throw e;
-                  }
-                }
+        new FutureTask<>(() -> {
+          while (!isClosed) {
+            try {
+              step.run();
+              completed.incrementAndGet();
+            } catch (KvException e) {
+              if (!allowsFailedCalls) {
+                throw e;
               }
-              return null;
-            });
+            }
+          }
+          return null;
+        });
     new Thread(task, "repeated").start();
   }
 

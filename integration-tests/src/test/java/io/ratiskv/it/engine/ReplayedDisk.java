@@ -83,9 +83,8 @@ final class ReplayedDisk {
     @Override
     public String toString() {
       StringBuilder text = new StringBuilder();
-      files.forEach(
-          (path, content) ->
-              text.append("\n  " + path + content.map(bytes -> " " + bytes.limit()).orElse("/")));
+      files.forEach((path, content) ->
+          text.append("\n  " + path + content.map(bytes -> " " + bytes.limit()).orElse("/")));
       return text.toString();
     }
   }
@@ -196,16 +195,15 @@ final class ReplayedDisk {
   Image after(Crash crash) {
     SortedMap<Path, Optional<ByteBuffer>> files = new TreeMap<>();
     (crash == Crash.POWER_LOSS ? syncedNames : names)
-        .forEach(
-            (path, node) -> {
-              if (!Image.isIgnored(path)) {
-                files.put(
-                    root.relativize(path),
-                    node.isDirectory
-                        ? Optional.empty()
-                        : Optional.of(ByteBuffer.wrap(node.after(crash))));
-              }
-            });
+        .forEach((path, node) -> {
+          if (!Image.isIgnored(path)) {
+            files.put(
+                root.relativize(path),
+                node.isDirectory
+                    ? Optional.empty()
+                    : Optional.of(ByteBuffer.wrap(node.after(crash))));
+          }
+        });
     return new Image(files);
   }
 }

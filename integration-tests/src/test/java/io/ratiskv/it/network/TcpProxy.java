@@ -133,16 +133,15 @@ public final class TcpProxy implements AutoCloseable {
     }
 
     void run(Task task) {
-      threads.execute(
-          () -> {
-            try {
-              task.run();
-            } catch (IOException | InterruptedException | RuntimeException e) {
-              if (!isForgotten) {
-                close();
-              }
-            }
-          });
+      threads.execute(() -> {
+        try {
+          task.run();
+        } catch (IOException | InterruptedException | RuntimeException e) {
+          if (!isForgotten) {
+            close();
+          }
+        }
+      });
     }
 
     private void read(Socket from, BlockingQueue<Chunk> wire)

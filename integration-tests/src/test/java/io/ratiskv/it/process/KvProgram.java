@@ -109,9 +109,9 @@ final class KvProgram {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(JVM);
-      // The launcher sets these too. Without them, the output includes JVM warnings about Netty.
-      command.add("--enable-native-access=ALL-UNNAMED");
-      command.add("--sun-misc-unsafe-memory-access=allow");
+    // The launcher sets these too. Without them, the output includes JVM warnings about Netty.
+    command.add("--enable-native-access=ALL-UNNAMED");
+    command.add("--sun-misc-unsafe-memory-access=allow");
     command.addAll(flags);
     command.addAll(List.of("-cp", classPath, MAIN));
     command.addAll(arguments);

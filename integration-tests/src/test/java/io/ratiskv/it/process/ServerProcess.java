@@ -266,16 +266,15 @@ public final class ServerProcess {
       return id + " ended with exit code " + now.process().exitValue();
     }
     return status()
-        .map(
-            status ->
-                "%s %s of term %d, led by %s, applied %d of %d"
-                    .formatted(
-                        id,
-                        status.raft().role(),
-                        status.raft().term(),
-                        status.raft().leader(),
-                        status.raft().appliedIndex(),
-                        status.raft().commitIndex()))
+        .map(status ->
+            "%s %s of term %d, led by %s, applied %d of %d"
+                .formatted(
+                    id,
+                    status.raft().role(),
+                    status.raft().term(),
+                    status.raft().leader(),
+                    status.raft().appliedIndex(),
+                    status.raft().commitIndex()))
         .orElse(this + " doesn't answer");
   }
 

@@ -175,11 +175,10 @@ final class Invariants {
         index <= members.index()
             && members.index() <= snapshot.getIndex()
             && configurations.values().stream()
-                .anyMatch(
-                    later ->
-                        later.index() >= index
-                            && members.equals(
-                                new Members(members.index(), later.current(), later.old()))),
+                .anyMatch(later ->
+                    later.index() >= index
+                        && members.equals(
+                            new Members(members.index(), later.current(), later.old()))),
         "%s uses %s, although its log has %s",
         server,
         members,

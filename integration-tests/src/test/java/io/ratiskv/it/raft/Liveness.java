@@ -101,9 +101,8 @@ final class Liveness {
    */
   private boolean knowsAMember(Node node) {
     return cluster.members().stream()
-        .anyMatch(
-            each ->
-                node.servers.contains(each.member) || runs(node, raft -> hasLearned(raft, each)));
+        .anyMatch(each ->
+            node.servers.contains(each.member) || runs(node, raft -> hasLearned(raft, each)));
   }
 
   private static boolean hasLearned(RaftServer.Division raft, Node member) {

@@ -169,16 +169,15 @@ final class Nemesis implements Scheduler.Faults, AutoCloseable {
 
   private void run(Consumer<Node> action, Node node) {
     try {
-      actions.execute(
-          () -> {
-            try {
-              if (!isDone) {
-                action.accept(node);
-              }
-            } catch (IllegalStateException e) {
-              trace.add(node.id, "has stopped before an action: " + e);
-            }
-          });
+      actions.execute(() -> {
+        try {
+          if (!isDone) {
+            action.accept(node);
+          }
+        } catch (IllegalStateException e) {
+          trace.add(node.id, "has stopped before an action: " + e);
+        }
+      });
     } catch (RejectedExecutionException e) {
       // The faults have ended.
     }

@@ -128,11 +128,10 @@ class AccessIT {
       assertThat(own.startingWith("pe").count()).isOne();
       assertThat(orders.select(pears).count()).isOne();
       assertThat(kv.<Long>read(view -> view.map(orders).select(tenant).count())).isEqualTo(2);
-      kv.transact(
-          tx -> {
-            tx.map(orders).put(pears, "" + tx.map(orders).select(tenant).count());
-            return null;
-          });
+      kv.transact(tx -> {
+        tx.map(orders).put(pears, "" + tx.map(orders).select(tenant).count());
+        return null;
+      });
       assertThat(
               http(servers.httpPort(servers.leader()), "GET /kv/orders/" + inUrl + "pears", name))
           .startsWith("HTTP/1.1 200 ");
@@ -307,10 +306,9 @@ class AccessIT {
             "the holder is listed",
             () ->
                 assertThat(calls.call(admin, server.endpoint(), method, request).getRowsList())
-                    .anyMatch(
-                        row ->
-                            row.getConnected()
-                                && row.getClient().getPrincipal().equals("client/acme")));
+                    .anyMatch(row ->
+                        row.getConnected()
+                            && row.getClient().getPrincipal().equals("client/acme")));
       }
     }
   }

@@ -62,13 +62,12 @@ enum CallKind {
     @Override
     void make(Caller c) {
       c.kv()
-          .transact(
-              tx -> {
-                assertThat(tx.get(SECRET).found()).isTrue();
-                assertThat(tx.scan(KeyRange.prefix(c.key()))).isEmpty();
-                tx.put(c.key(), c.value());
-                return null;
-              });
+          .transact(tx -> {
+            assertThat(tx.get(SECRET).found()).isTrue();
+            assertThat(tx.scan(KeyRange.prefix(c.key()))).isEmpty();
+            tx.put(c.key(), c.value());
+            return null;
+          });
     }
   },
   SELECT(Needs.LEADER, "SELECT") {

@@ -196,9 +196,8 @@ class CallMatrixIT {
     }
 
     connected.get(Route.DIRECT).put("watched", "after the fault");
-    mirrors.forEach(
-        (route, mirror) ->
-            Eventually.until(route + " mirror follows", () -> mirror.get("watched").found()));
+    mirrors.forEach((route, mirror) ->
+        Eventually.until(route + " mirror follows", () -> mirror.get("watched").found()));
   }
 
   private void enterState() throws Exception {

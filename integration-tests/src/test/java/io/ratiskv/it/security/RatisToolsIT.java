@@ -193,11 +193,10 @@ class RatisToolsIT {
             new Member("n2", endpoint(), new Member.Endpoint("127.0.0.2", FreePorts.next())));
     servers.startTogether(
         members.stream()
-            .map(
-                each ->
-                    ServerConfig.builder("tools", each.id(), members, folder.resolve(each.id()))
-                        .ratisAdmin(new Member.Endpoint(each.raft().host(), admin))
-                        .build())
+            .map(each ->
+                ServerConfig.builder("tools", each.id(), members, folder.resolve(each.id()))
+                    .ratisAdmin(new Member.Endpoint(each.raft().host(), admin))
+                    .build())
             .toList());
     RaftPeer first = RaftPeer.newBuilder().setId("n1").setAddress("127.0.0.1:" + admin).build();
     try (RaftClient client =

@@ -82,12 +82,11 @@ class TenantsIT {
         .endpoints(self.client().toString())
         .tls(tls)
         .timeout(Eventually.TIMEOUT)
-        .callListener(
-            (kind, end, nanos) -> {
-              if (kind == CallListener.Kind.RENEW_LEASE && end == CallListener.End.DONE) {
-                renewals.incrementAndGet();
-              }
-            })
+        .callListener((kind, end, nanos) -> {
+          if (kind == CallListener.Kind.RENEW_LEASE && end == CallListener.End.DONE) {
+            renewals.incrementAndGet();
+          }
+        })
         .build();
   }
 

@@ -46,12 +46,11 @@ class TlsFailoverIT {
                 Tls.trusting(files.path("own-ca.crt"))
                     .with(files.path("writer.crt"), files.path("writer.key")))
             .timeout(Eventually.TIMEOUT)
-            .callListener(
-                (kind, end, nanos) -> {
-                  if (kind == CallListener.Kind.RENEW_LEASE && end == CallListener.End.DONE) {
-                    renewals.incrementAndGet();
-                  }
-                })
+            .callListener((kind, end, nanos) -> {
+              if (kind == CallListener.Kind.RENEW_LEASE && end == CallListener.End.DONE) {
+                renewals.incrementAndGet();
+              }
+            })
             .build();
     kv.put("key", "before");
   }

@@ -100,13 +100,12 @@ public final class RaftMembership {
     } catch (IOException | RuntimeException e) {
       reply = CompletableFuture.failedFuture(e);
     }
-    return reply.handle(
-        (done, failure) -> {
-          if (done == null || !done.isSuccess()) {
-            throw AdminFailures.ofChange(done == null ? failure : done.getException());
-          }
-          return done;
-        });
+    return reply.handle((done, failure) -> {
+      if (done == null || !done.isSuccess()) {
+        throw AdminFailures.ofChange(done == null ? failure : done.getException());
+      }
+      return done;
+    });
   }
 
   public Standing standing() {

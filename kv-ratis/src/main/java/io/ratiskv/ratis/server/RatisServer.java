@@ -107,16 +107,15 @@ public final class RatisServer implements Closeable {
             .setGroup(RaftGroup.valueOf(group))
             .setParameters(parameters)
             .setProperties(properties)
-            .setStateMachineRegistry(
-                id ->
-                    new KvStateMachine(
-                        config.snapshots(),
-                        config.storage(),
-                        steps,
-                        this::halt,
-                        new LogWorkarounds(),
-                        guard::membersWritten,
-                        guard::persistVote))
+            .setStateMachineRegistry(id ->
+                new KvStateMachine(
+                    config.snapshots(),
+                    config.storage(),
+                    steps,
+                    this::halt,
+                    new LogWorkarounds(),
+                    guard::membersWritten,
+                    guard::persistVote))
             // The default, FORMAT, fails if the directory already exists.
             .setOption(RaftStorage.StartupOption.RECOVER)
             .build();

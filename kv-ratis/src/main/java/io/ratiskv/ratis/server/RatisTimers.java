@@ -37,10 +37,8 @@ public final class RatisTimers {
     }
     List<MemoizedSupplier<Timer>> timers =
         IntStream.range(0, TimeoutExecutor.MAXIMUM_POOL_SIZE)
-            .mapToObj(
-                i ->
-                    MemoizedSupplier.<Timer>valueOf(
-                        () -> new SurvivingTimer("timer%s".formatted(i))))
+            .mapToObj(i ->
+                MemoizedSupplier.<Timer>valueOf(() -> new SurvivingTimer("timer%s".formatted(i))))
             .toList();
     RatisInternals.set(TimeoutExecutor.getInstance(), "timers", timers);
     areReplaced = true;

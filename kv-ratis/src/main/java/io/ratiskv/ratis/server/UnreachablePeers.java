@@ -59,24 +59,23 @@ public final class UnreachablePeers {
     RaftPeerId id = RaftPeerId.valueOf(peer.id());
     if (probing.add(id)) {
       DaemonThreads.named(division.getId() + "-asks-" + id)
-          .newThread(
-              () -> {
-                String name = id + " at " + peer.raft();
-                try {
-                  FastFailover.connect(peer, CONNECT_MILLIS);
-                  // Skip the pre-vote if this log is empty: peers with empty logs would grant it,
-                  // and postpone their own elections each time.
-                  if (FastFailover.lastOf(division) != null) {
-                    // Uses the connection of Ratis's vote requests, so it fails as they do.
-                    var _ = FastFailover.ask(division, id);
-                  }
-                  reasons.remove(name);
-                } catch (IOException | RuntimeException e) {
-                  reasons.put(name, ConnectionFailures.reason(e));
-                } finally {
-                  probing.remove(id);
-                }
-              })
+          .newThread(() -> {
+            String name = id + " at " + peer.raft();
+            try {
+              FastFailover.connect(peer, CONNECT_MILLIS);
+              // Skip the pre-vote if this log is empty: peers with empty logs would grant it,
+              // and postpone their own elections each time.
+              if (FastFailover.lastOf(division) != null) {
+                // Uses the connection of Ratis's vote requests, so it fails as they do.
+                var _ = FastFailover.ask(division, id);
+              }
+              reasons.remove(name);
+            } catch (IOException | RuntimeException e) {
+              reasons.put(name, ConnectionFailures.reason(e));
+            } finally {
+              probing.remove(id);
+            }
+          })
           .start();
     }
   }

@@ -79,13 +79,12 @@ final class FileOwnership implements AutoCloseable {
     String quoted = ShellQuoting.quote(directory.toString());
     unreadable(files)
         .findFirst()
-        .ifPresent(
-            file ->
-                LOG.warn(
-                    "cannot read {}. If another user created it, run as root: chown -R --reference={} {}",
-                    file,
-                    quoted,
-                    quoted));
+        .ifPresent(file ->
+            LOG.warn(
+                "cannot read {}. If another user created it, run as root: chown -R --reference={} {}",
+                file,
+                quoted,
+                quoted));
   }
 
   private static Stream<File> unreadable(File @Nullable [] files) {

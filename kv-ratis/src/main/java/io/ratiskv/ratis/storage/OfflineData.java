@@ -137,12 +137,11 @@ public final class OfflineData implements AutoCloseable {
   public Contents contents() throws IOException {
     List<LogEntryProto> members = new ArrayList<>(List.of(raft.members()));
     RaftLog log =
-        raft.readLog(
-            entry -> {
-              if (entry.hasConfigurationEntry()) {
-                members.add(entry);
-              }
-            });
+        raft.readLog(entry -> {
+          if (entry.hasConfigurationEntry()) {
+            members.add(entry);
+          }
+        });
     raft.check(log.lastTerm());
     long lastTerm = log.lastTerm();
     long lastIndex = log.lastIndex();
@@ -156,7 +155,8 @@ public final class OfflineData implements AutoCloseable {
         lastIndex = summary.index();
       }
     }
-    LogEntryProto latest = Collections.max(members, Comparator.comparingLong(LogEntryProto::getIndex));
+    LogEntryProto latest =
+        Collections.max(members, Comparator.comparingLong(LogEntryProto::getIndex));
     return new Contents(raft.vote(), members(latest), snapshots, log, lastTerm, lastIndex);
   }
 

@@ -152,11 +152,9 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     members
         .getConfigurationEntry()
         .getPeersList()
-        .forEach(
-            peer ->
-                addresses.put(
-                    peer.getId().toStringUtf8(),
-                    peer.getClientAddress() + "/" + peer.getAddress()));
+        .forEach(peer ->
+            addresses.put(
+                peer.getId().toStringUtf8(), peer.getClientAddress() + "/" + peer.getAddress()));
     return addresses;
   }
 

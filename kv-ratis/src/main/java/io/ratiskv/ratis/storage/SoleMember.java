@@ -39,12 +39,11 @@ final class SoleMember {
     // The file has the last applied configuration, and the log may have a later one.
     AtomicReference<LogEntryProto> latest = new AtomicReference<>(stored);
     var _ =
-        raft.readLog(
-            entry -> {
-              if (entry.hasConfigurationEntry() && entry.getIndex() >= stored.getIndex()) {
-                latest.set(entry.toBuilder().setIndex(entry.getIndex() + 1).build());
-              }
-            });
+        raft.readLog(entry -> {
+          if (entry.hasConfigurationEntry() && entry.getIndex() >= stored.getIndex()) {
+            latest.set(entry.toBuilder().setIndex(entry.getIndex() + 1).build());
+          }
+        });
     LogEntryProto current = requireNonNull(latest.get());
     if (current.getConfigurationEntry().getOldPeersCount() > 0
         || !RaftDirectory.addresses(current).keySet().equals(Set.of(self.id()))) {

@@ -30,14 +30,13 @@ final class StoredMembers {
         || !halves(applied).allMatch(half -> half.contains(self))) {
       AtomicReference<LogEntryProto> lastWithSelf = new AtomicReference<>(applied);
       var _ =
-          raft.readLog(
-              entry -> {
-                if (entry.hasConfigurationEntry() && entry.getIndex() >= applied.getIndex()) {
-                  entries.addFirst(entry);
-                } else if (entry.hasConfigurationEntry() && lists(entry, self)) {
-                  lastWithSelf.set(entry);
-                }
-              });
+          raft.readLog(entry -> {
+            if (entry.hasConfigurationEntry() && entry.getIndex() >= applied.getIndex()) {
+              entries.addFirst(entry);
+            } else if (entry.hasConfigurationEntry() && lists(entry, self)) {
+              lastWithSelf.set(entry);
+            }
+          });
       if (entries.stream().noneMatch(entry -> lists(entry, self))) {
         entries.addLast(requireNonNull(lastWithSelf.get()));
       }

@@ -30,13 +30,12 @@ class RatisRegistriesTest {
     MetricRegistryInfo info = new MetricRegistryInfo(MEMBER, "ratis", "part", "");
     IntStream.range(0, 500_000)
         .parallel()
-        .forEach(
-            i -> {
-              assertThat(registries.create(info)).isNotNull();
-              // The race needs a removal that has no matching creation.
-              registries.remove(info);
-              registries.remove(info);
-            });
+        .forEach(i -> {
+          assertThat(registries.create(info)).isNotNull();
+          // The race needs a removal that has no matching creation.
+          registries.remove(info);
+          registries.remove(info);
+        });
   }
 
   @Test

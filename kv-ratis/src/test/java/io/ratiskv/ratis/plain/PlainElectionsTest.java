@@ -76,11 +76,10 @@ class PlainElectionsTest extends PlainRatis {
     RaftServer.Division n1 = member("n1");
     synchronized (n1) {
       secondTerm.complete(null);
-      eventually(
-          () ->
-              election.getState() == Thread.State.BLOCKED
-                  && isIn(election, "runImpl")
-                  && !isIn(election, "askForVotes"));
+      eventually(() ->
+          election.getState() == Thread.State.BLOCKED
+              && isIn(election, "runImpl")
+              && !isIn(election, "askForVotes"));
       // A request that does not match the log ends the election without waiting for its thread.
       assertThat(send(entries(2, 9, 0))).isNotDone();
       append(entries(2, 1, 1).setPreviousLog(TermIndex.valueOf(1, 0).toProto()));
@@ -107,11 +106,10 @@ class PlainElectionsTest extends PlainRatis {
   private Optional<Thread> threadThatWaitsForVotes() throws IOException {
     String name = member("n1").getMemberId().toString();
     return Thread.getAllStackTraces().keySet().stream()
-        .filter(
-            thread ->
-                thread.getName().startsWith(name)
-                    && isIn(thread, "waitForResults")
-                    && isIn(thread, "poll"))
+        .filter(thread ->
+            thread.getName().startsWith(name)
+                && isIn(thread, "waitForResults")
+                && isIn(thread, "poll"))
         .findAny();
   }
 

@@ -47,12 +47,11 @@ class CommitRecorderTest {
   @Test
   void aBusyServerWritesTheRecordInEachPeriodAndSyncsItInEveryFourth() throws IOException {
     List<String> calls =
-        diskCalls(
-            () -> {
-              for (long index = 11; index <= 14; index++) {
-                recorder.update(index, SNAPSHOT);
-              }
-            });
+        diskCalls(() -> {
+          for (long index = 11; index <= 14; index++) {
+            recorder.update(index, SNAPSHOT);
+          }
+        });
 
     assertThat(calls)
         .containsExactly(
@@ -67,12 +66,11 @@ class CommitRecorderTest {
   @Test
   void aServerThatBecomesIdleSyncsItsLastRecordAndThenLeavesTheDiskAlone() throws IOException {
     List<String> calls =
-        diskCalls(
-            () -> {
-              for (int period = 0; period < 20; period++) {
-                recorder.update(11, SNAPSHOT);
-              }
-            });
+        diskCalls(() -> {
+          for (int period = 0; period < 20; period++) {
+            recorder.update(11, SNAPSHOT);
+          }
+        });
 
     assertThat(calls).containsExactly("write committed", "sync committed");
   }

@@ -66,11 +66,10 @@ class JoiningServersTest {
 
     await()
         .atMost(TIMEOUT)
-        .until(
-            () -> {
-              var _ = servers.write(leader);
-              return change.isDone();
-            });
+        .until(() -> {
+          var _ = servers.write(leader);
+          return change.isDone();
+        });
     assertThatThrownBy(change::join).hasCauseInstanceOf(ReconfigurationTimeoutException.class);
   }
 
@@ -95,13 +94,12 @@ class JoiningServersTest {
 
     await()
         .atMost(TIMEOUT)
-        .until(
-            () -> {
-              for (RaftServer each : servers.running()) {
-                leader = servers.division(each).getInfo().isLeaderReady() ? each : leader;
-              }
-              return servers.division(leader).getInfo().isLeaderReady();
-            });
+        .until(() -> {
+          for (RaftServer each : servers.running()) {
+            leader = servers.division(each).getInfo().isLeaderReady() ? each : leader;
+          }
+          return servers.division(leader).getInfo().isLeaderReady();
+        });
     assertThat(change(members)).succeedsWithin(TIMEOUT).matches(RaftClientReply::isSuccess);
   }
 
@@ -110,11 +108,10 @@ class JoiningServersTest {
     AtomicInteger requests = new AtomicInteger();
     AtomicLong applied = new AtomicLong(-1);
     var addition =
-        removeAndAdd(
-            server -> {
-              requests.incrementAndGet();
-              return CompletableFuture.completedFuture(OptionalLong.of(applied.get()));
-            });
+        removeAndAdd(server -> {
+          requests.incrementAndGet();
+          return CompletableFuture.completedFuture(OptionalLong.of(applied.get()));
+        });
 
     await().atMost(TIMEOUT).until(() -> requests.get() > 2 || addition.isDone());
     assertThat(servers.division(leader).getRaftConf().getCurrentPeers()).hasSize(2);
@@ -145,11 +142,10 @@ class JoiningServersTest {
 
     await()
         .atMost(TIMEOUT)
-        .until(
-            () -> {
-              health.checkQuorum();
-              return !raft.isLeader();
-            });
+        .until(() -> {
+          health.checkQuorum();
+          return !raft.isLeader();
+        });
     assertThat(addition).succeedsWithin(TIMEOUT).matches(reply -> !reply.isSuccess());
   }
 

@@ -83,10 +83,9 @@ class LeadershipTransferTest {
   @Test
   void aTransferToAnUnresponsiveMemberIsRejected() {
     assertThatThrownBy(() -> leadershipTransfer.to("n3"))
-        .satisfies(
-            e ->
-                assertThat(Status.fromThrowable(e).getCode())
-                    .isEqualTo(Status.Code.FAILED_PRECONDITION))
+        .satisfies(e ->
+            assertThat(Status.fromThrowable(e).getCode())
+                .isEqualTo(Status.Code.FAILED_PRECONDITION))
         .hasMessageContaining("n3 is not responding");
     assertThat(requests).isEmpty();
   }

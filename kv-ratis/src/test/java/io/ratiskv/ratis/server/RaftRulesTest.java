@@ -243,11 +243,10 @@ class RaftRulesTest extends ScriptedLeader {
     synchronized (n1) {
       votes.countDown();
       await()
-          .until(
-              () ->
-                  election.getState() == Thread.State.BLOCKED
-                      && isIn(election, "runImpl")
-                      && !isIn(election, "askForVotes"));
+          .until(() ->
+              election.getState() == Thread.State.BLOCKED
+                  && isIn(election, "runImpl")
+                  && !isIn(election, "askForVotes"));
       // A request that does not match the log ends the election without waiting for its thread.
       var rejected =
           n1.getRaftServer()
@@ -381,11 +380,10 @@ class RaftRulesTest extends ScriptedLeader {
         .until(
             () ->
                 Thread.getAllStackTraces().keySet().stream()
-                    .filter(
-                        thread ->
-                            thread.getName().startsWith(name)
-                                && isIn(thread, caller)
-                                && isIn(thread, callee))
+                    .filter(thread ->
+                        thread.getName().startsWith(name)
+                            && isIn(thread, caller)
+                            && isIn(thread, callee))
                     .findAny(),
             Optional::isPresent)
         .orElseThrow();

@@ -227,11 +227,10 @@ class ReplicationFaultsTest extends ScriptedLeader {
     Snapshots snapshots = new Snapshots(leader);
     await()
         .atMost(TIMEOUT)
-        .until(
-            () -> {
-              snapshots.check();
-              return !halts.isEmpty() || server(3).getInfo().getLastAppliedIndex() == index;
-            });
+        .until(() -> {
+          snapshots.check();
+          return !halts.isEmpty() || server(3).getInfo().getLastAppliedIndex() == index;
+        });
     assertThat(halts).isEmpty();
     assertThat(new RatisRaft(server(3), AddressBook.STORED).snapshotIndex()).isEqualTo(index);
   }
@@ -307,11 +306,10 @@ class ReplicationFaultsTest extends ScriptedLeader {
       }
       await()
           .atMost(TIMEOUT)
-          .until(
-              () -> {
-                eviction.signal();
-                return lock.hasQueuedThreads();
-              });
+          .until(() -> {
+            eviction.signal();
+            return lock.hasQueuedThreads();
+          });
       log.close();
     }
 
@@ -345,11 +343,10 @@ class ReplicationFaultsTest extends ScriptedLeader {
     await()
         .atMost(TIMEOUT)
         .ignoreException(SocketTimeoutException.class)
-        .untilAsserted(
-            () -> {
-              links().check(n1(), List.of(n4(port)));
-              port.accept().close();
-            });
+        .untilAsserted(() -> {
+          links().check(n1(), List.of(n4(port)));
+          port.accept().close();
+        });
   }
 
   private PeerLinks links() throws IOException {

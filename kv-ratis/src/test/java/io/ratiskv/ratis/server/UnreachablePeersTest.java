@@ -35,11 +35,10 @@ class UnreachablePeersTest {
       String each = " at 127.0.0.1:\\d+ \\(Connection refused.*\\)";
       await()
           .atMost(AT_MOST)
-          .untilAsserted(
-              () -> {
-                silent.check();
-                assertThat(silent.list()).matches("n2" + each + ", n3" + each);
-              });
+          .untilAsserted(() -> {
+            silent.check();
+            assertThat(silent.list()).matches("n2" + each + ", n3" + each);
+          });
     }
   }
 }

@@ -99,15 +99,14 @@ class BackupFileTest {
 
     // Nor is a file overwritten that appears while the backup is being written.
     Path raced = directory.resolve("raced");
-    assertThatThrownBy(
-            () ->
-                BackupFile.write(
-                    raced,
-                    out -> {
-                      out.write(snapshot);
-                      Files.writeString(raced, "another's");
-                    },
-                    LongSteps.logged()))
+    assertThatThrownBy(() ->
+            BackupFile.write(
+                raced,
+                out -> {
+                  out.write(snapshot);
+                  Files.writeString(raced, "another's");
+                },
+                LongSteps.logged()))
         .isInstanceOf(FileAlreadyExistsException.class);
     assertThat(raced).hasContent("another's");
     assertThat(directory.toFile().list()).containsExactlyInAnyOrder("backup", "raced");
@@ -135,15 +134,14 @@ class BackupFileTest {
 
   @Test
   void aBackupThatDoesNotFitOnTheDiskLeavesNoFile() {
-    assertThatThrownBy(
-            () ->
-                BackupFile.write(
-                    file,
-                    out -> {
-                      out.write(snapshot, 0, 100);
-                      throw new IOException("No space left on device");
-                    },
-                    LongSteps.logged()))
+    assertThatThrownBy(() ->
+            BackupFile.write(
+                file,
+                out -> {
+                  out.write(snapshot, 0, 100);
+                  throw new IOException("No space left on device");
+                },
+                LongSteps.logged()))
         .hasMessage("No space left on device");
     assertThat(directory).isEmptyDirectory();
   }

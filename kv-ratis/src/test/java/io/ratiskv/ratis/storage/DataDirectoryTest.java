@@ -83,10 +83,8 @@ class DataDirectoryTest {
     Files.delete(root.resolve("raft"));
     Peer self = new Peer("s1", "127.0.0.1:1", "127.0.0.1:2");
     try (DataDirectory directory = DataDirectory.open(root, S1)) {
-      assertThatThrownBy(
-              () ->
-                  directory.prepareRaft(
-                      self, List.of(self), StorageConfig.DEFAULT, LongSteps.logged()))
+      assertThatThrownBy(() ->
+              directory.prepareRaft(self, List.of(self), StorageConfig.DEFAULT, LongSteps.logged()))
           .hasMessageContaining("If the files were moved, move them back");
     }
     assertThat(root.resolve("raft")).doesNotExist();

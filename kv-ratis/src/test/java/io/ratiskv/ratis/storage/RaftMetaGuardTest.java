@@ -93,11 +93,10 @@ class RaftMetaGuardTest {
     assertThat(raft.vote()).as("written once more").isEqualTo(new RaftDirectory.Vote(9, "n1"));
 
     guard.reserve();
-    guard.restore(
-        () -> {
-          write("term=10\nvotedFor=n1\n");
-          return 10;
-        });
+    guard.restore(() -> {
+      write("term=10\nvotedFor=n1\n");
+      return 10;
+    });
     assertThat(files.resolve("raft-meta")).hasContent("term=10\nvotedFor=n1\n");
     assertThat(temp.resolve("data/reserve-vote"))
         .as("not used")

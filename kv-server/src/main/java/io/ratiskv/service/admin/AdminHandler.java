@@ -132,11 +132,10 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
         () ->
             parameters
                 .change(set)
-                .thenApply(
-                    changed ->
-                        ChangeParametersReply.newBuilder()
-                            .setSessionTtlMillis(changed.parameters().sessionTtlMillis())
-                            .build()));
+                .thenApply(changed ->
+                    ChangeParametersReply.newBuilder()
+                        .setSessionTtlMillis(changed.parameters().sessionTtlMillis())
+                        .build()));
   }
 
   @Override
@@ -197,14 +196,13 @@ public final class AdminHandler extends AdminGrpc.AdminImplBase {
         // Call the supplier inside a stage, so that a thrown exception fails the future too.
         CompletableFuture.completedFuture(out)
             .thenCompose(begun -> operation.get())
-            .whenComplete(
-                (result, failure) -> {
-                  if (failure == null) {
-                    out.onNext(result);
-                    out.onCompleted();
-                  } else {
-                    out.onError(AdminFailures.asStatus(failure));
-                  }
-                });
+            .whenComplete((result, failure) -> {
+              if (failure == null) {
+                out.onNext(result);
+                out.onCompleted();
+              } else {
+                out.onError(AdminFailures.asStatus(failure));
+              }
+            });
   }
 }

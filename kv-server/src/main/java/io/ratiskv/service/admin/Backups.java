@@ -54,27 +54,25 @@ final class Backups {
     CompletableFuture<SnapshotContent.Source> snapshot = source.get();
     Semaphore changes = new Semaphore(0);
     out.setOnReadyHandler(changes::release);
-    out.setOnCancelHandler(
-        () -> {
-          snapshot.cancel(false);
-          changes.release();
-        });
+    out.setOnCancelHandler(() -> {
+      snapshot.cancel(false);
+      changes.release();
+    });
     DaemonThreads.named("kv-backup")
-        .newThread(
-            () -> {
-              Throwable failure;
-              try {
-                failure = send(snapshot, out, changes, onSent);
-              } finally {
-                // The receiver may request its next backup as soon as this stream ends.
-                busy.set(false);
-              }
-              if (failure == null) {
-                out.onCompleted();
-              } else {
-                out.onError(failure);
-              }
-            })
+        .newThread(() -> {
+          Throwable failure;
+          try {
+            failure = send(snapshot, out, changes, onSent);
+          } finally {
+            // The receiver may request its next backup as soon as this stream ends.
+            busy.set(false);
+          }
+          if (failure == null) {
+            out.onCompleted();
+          } else {
+            out.onError(failure);
+          }
+        })
         .start();
   }
 

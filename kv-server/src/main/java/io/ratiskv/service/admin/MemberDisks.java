@@ -95,12 +95,11 @@ public final class MemberDisks implements AutoCloseable {
       committed.remove();
     }
     List<Peer> members = raft.isLeader() && !isClosed ? raft.members() : List.of();
-    followers.forEach(
-        (member, follower) -> {
-          if (!members.contains(member)) {
-            follower.disconnect();
-          }
-        });
+    followers.forEach((member, follower) -> {
+      if (!members.contains(member)) {
+        follower.disconnect();
+      }
+    });
     followers.keySet().retainAll(members);
     for (Peer member : members) {
       if (!member.id().equals(raft.id())) {

@@ -71,11 +71,10 @@ public record Membership(
   private CompletableFuture<MemberList> list(int attempts) {
     return parameters
         .current()
-        .thenCompose(
-            configured ->
-                attempts > 1 && raft.membership().committed().isEmpty()
-                    ? later().thenCompose(later -> list(attempts - 1))
-                    : CompletableFuture.completedFuture(list(committedMembers(), configured)));
+        .thenCompose(configured ->
+            attempts > 1 && raft.membership().committed().isEmpty()
+                ? later().thenCompose(later -> list(attempts - 1))
+                : CompletableFuture.completedFuture(list(committedMembers(), configured)));
   }
 
   private CompletableFuture<MemberList> withMembers(
@@ -117,27 +116,26 @@ public record Membership(
    */
   CompletableFuture<MemberList> add(ClusterMember member, String replaced) {
     Peer added = checked(member);
-    return withMembers(
-        (members, configured) -> {
-          if (members.contains(added) || (replaced.isEmpty() && hasRejoined(added, members))) {
-            return CompletableFuture.completedFuture(list(members, configured));
-          }
-          List<Peer> changed = without(replaced, members);
-          rejectDuplicate(added, members, changed);
-          if (configured.parameters().retiredServers().contains(added.id())) {
-            throw refused(added.id() + " is a retired id and cannot be reused. Choose another id");
-          }
-          changed.add(added);
-          CompletableFuture<Void> supported = checkFeatureLevel(added);
-          if (changed.size() > members.size()) {
-            return supported
-                .thenCompose(ok -> raft.membership().change(members, changed))
-                .thenApply(done -> list(changed, configured));
-          }
-          return supported
-              .thenCompose(ok -> awaitSilence(replaced, System.nanoTime(), 0))
-              .thenCompose(gone -> retire(replaced, members, changed, configured));
-        });
+    return withMembers((members, configured) -> {
+      if (members.contains(added) || (replaced.isEmpty() && hasRejoined(added, members))) {
+        return CompletableFuture.completedFuture(list(members, configured));
+      }
+      List<Peer> changed = without(replaced, members);
+      rejectDuplicate(added, members, changed);
+      if (configured.parameters().retiredServers().contains(added.id())) {
+        throw refused(added.id() + " is a retired id and cannot be reused. Choose another id");
+      }
+      changed.add(added);
+      CompletableFuture<Void> supported = checkFeatureLevel(added);
+      if (changed.size() > members.size()) {
+        return supported
+            .thenCompose(ok -> raft.membership().change(members, changed))
+            .thenApply(done -> list(changed, configured));
+      }
+      return supported
+          .thenCompose(ok -> awaitSilence(replaced, System.nanoTime(), 0))
+          .thenCompose(gone -> retire(replaced, members, changed, configured));
+    });
   }
 
   /**
@@ -146,17 +144,16 @@ public record Membership(
   private CompletableFuture<Void> checkFeatureLevel(Peer added) {
     return featureLevels
         .apply(added)
-        .thenAccept(
-            supported -> {
-              int level = FeatureLevel.NEWEST;
-              if (supported > 0 && supported < level) {
-                throw refused(
-                    String.format(
-                        "the cluster is at feature level %d, but %s supports at most %d. Upgrade"
-                            + " it to the leader's version",
-                        level, added.id(), supported));
-              }
-            });
+        .thenAccept(supported -> {
+          int level = FeatureLevel.NEWEST;
+          if (supported > 0 && supported < level) {
+            throw refused(
+                String.format(
+                    "the cluster is at feature level %d, but %s supports at most %d. Upgrade"
+                        + " it to the leader's version",
+                    level, added.id(), supported));
+          }
+        });
   }
 
   /** Returns whether a server is a member at the same addresses, under the id of a rejoin. */
@@ -196,16 +193,15 @@ public record Membership(
 
   /** Removes a member; completes when the configuration without it has taken effect. */
   CompletableFuture<MemberList> remove(String name) {
-    return withMembers(
-        (members, configured) -> {
-          String id = toRemove(name, members, configured).orElse(null);
-          if (id == null) {
-            return CompletableFuture.completedFuture(list(members, configured));
-          }
-          List<Peer> rest = without(id, members);
-          return awaitQuorum(id, rest, raft.membership().commitIndex(), System.nanoTime())
-              .thenCompose(there -> retire(id, members, rest, configured));
-        });
+    return withMembers((members, configured) -> {
+      String id = toRemove(name, members, configured).orElse(null);
+      if (id == null) {
+        return CompletableFuture.completedFuture(list(members, configured));
+      }
+      List<Peer> rest = without(id, members);
+      return awaitQuorum(id, rest, raft.membership().commitIndex(), System.nanoTime())
+          .thenCompose(there -> retire(id, members, rest, configured));
+    });
   }
 
   private static Optional<String> toRemove(
@@ -235,20 +231,17 @@ public record Membership(
     String retired = retired(id, configured).orElse(id);
     return parameters
         .change(SetParameters.newBuilder().setRetiredServer(retired).build())
-        .thenCompose(
-            now ->
-                raft.membership()
-                    .change(members, changed)
-                    .thenApply(done -> list(changed, now))
-                    .exceptionally(
-                        failure -> {
-                          // The id is already retired, so the removal is partly applied.
-                          throw unknown(
-                              String.format(
-                                  "%s is retired, but may still be a member. Repeat the command"
-                                      + " (%s)",
-                                  id, AdminFailures.why(failure)));
-                        }));
+        .thenCompose(now ->
+            raft.membership()
+                .change(members, changed)
+                .thenApply(done -> list(changed, now))
+                .exceptionally(failure -> {
+                  // The id is already retired, so the removal is partly applied.
+                  throw unknown(
+                      String.format(
+                          "%s is retired, but may still be a member. Repeat the command" + " (%s)",
+                          id, AdminFailures.why(failure)));
+                }));
   }
 
   /**
@@ -303,20 +296,19 @@ public record Membership(
               id, rest.size(), there));
     }
     return withoutData(rest, index, waited)
-        .thenCompose(
-            behind -> {
-              if (2 * behind.size() < rest.size()) {
-                return CompletableFuture.completedFuture(null);
-              }
-              if (waited.compareTo(CATCH_UP_TIMEOUT) > 0) {
-                throw retryable(
-                    String.format(
-                        "removing %s would leave %d members, and no majority with the data."
-                            + " Retry once these have caught up: %s",
-                        id, rest.size(), String.join(", ", behind)));
-              }
-              return later().thenCompose(later -> awaitQuorum(id, rest, index, start));
-            });
+        .thenCompose(behind -> {
+          if (2 * behind.size() < rest.size()) {
+            return CompletableFuture.completedFuture(null);
+          }
+          if (waited.compareTo(CATCH_UP_TIMEOUT) > 0) {
+            throw retryable(
+                String.format(
+                    "removing %s would leave %d members, and no majority with the data."
+                        + " Retry once these have caught up: %s",
+                    id, rest.size(), String.join(", ", behind)));
+          }
+          return later().thenCompose(later -> awaitQuorum(id, rest, index, start));
+        });
   }
 
   /**
@@ -336,12 +328,11 @@ public record Membership(
         reports.add(
             applied
                 .of(server)
-                .thenAccept(
-                    report -> {
-                      if (report.orElse(index) < index) {
-                        behind.add(server.id());
-                      }
-                    }));
+                .thenAccept(report -> {
+                  if (report.orElse(index) < index) {
+                    behind.add(server.id());
+                  }
+                }));
       }
     }
     return CompletableFuture.allOf(reports.toArray(CompletableFuture<?>[]::new))

@@ -18,11 +18,10 @@ public record ReplicatedParameters(Committer committer) {
   /** Returns the current parameters. Commits a log entry, so the read is linearizable. */
   CompletableFuture<Reply.Configured> current() {
     return change(SetParameters.getDefaultInstance())
-        .exceptionally(
-            failure -> {
-              // The entry changes nothing, so even an unknown outcome is safe to retry.
-              throw AdminFailures.retryable(AdminFailures.why(failure));
-            });
+        .exceptionally(failure -> {
+          // The entry changes nothing, so even an unknown outcome is safe to retry.
+          throw AdminFailures.retryable(AdminFailures.why(failure));
+        });
   }
 
   /** Changes the parameters that are present in {@code set}, and returns all parameters. */
@@ -35,19 +34,18 @@ public record ReplicatedParameters(Committer committer) {
     }
     return write
         .reply()
-        .handle(
-            (reply, failure) -> {
-              if (reply instanceof Reply.Configured configured) {
-                return configured;
-              }
-              if (reply instanceof Reply.Refused refused) {
-                throw AdminFailures.refused(refused.code() + ", the limit is " + refused.limit());
-              }
-              if (failure instanceof RefusedException rejected && !rejected.isUnknown()) {
-                throw AdminFailures.retryable(String.valueOf(rejected.getMessage()));
-              }
-              throw AdminFailures.unknown(
-                  failure == null ? "unexpected response type" : failure.toString());
-            });
+        .handle((reply, failure) -> {
+          if (reply instanceof Reply.Configured configured) {
+            return configured;
+          }
+          if (reply instanceof Reply.Refused refused) {
+            throw AdminFailures.refused(refused.code() + ", the limit is " + refused.limit());
+          }
+          if (failure instanceof RefusedException rejected && !rejected.isUnknown()) {
+            throw AdminFailures.retryable(String.valueOf(rejected.getMessage()));
+          }
+          throw AdminFailures.unknown(
+              failure == null ? "unexpected response type" : failure.toString());
+        });
   }
 }

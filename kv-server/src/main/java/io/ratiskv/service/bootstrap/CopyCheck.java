@@ -79,12 +79,10 @@ public final class CopyCheck {
     Executor threads = DaemonThreads.pool("kv-copy-check", config.members().size());
     List<CompletableFuture<MemberStatuses>> replies =
         others.stream()
-            .map(
-                member ->
-                    TaskMonitor.supplyAsync(
-                            () -> cluster.memberStatuses(member.client().toString(), except),
-                            threads)
-                        .exceptionally(failure -> MemberStatuses.getDefaultInstance()))
+            .map(member ->
+                TaskMonitor.supplyAsync(
+                        () -> cluster.memberStatuses(member.client().toString(), except), threads)
+                    .exceptionally(failure -> MemberStatuses.getDefaultInstance()))
             .toList();
     return replies.stream()
         .flatMap(reply -> reply.join().getMembersList().stream())

@@ -110,8 +110,7 @@ public final class MembershipWatch implements Closeable {
   }
 
   public void start() {
-    var _ =
-        thread.scheduleWithFixedDelay(this::check, 0, PERIOD.toMillis(), TimeUnit.MILLISECONDS);
+    var _ = thread.scheduleWithFixedDelay(this::check, 0, PERIOD.toMillis(), TimeUnit.MILLISECONDS);
   }
 
   private void check() {
@@ -171,10 +170,9 @@ public final class MembershipWatch implements Closeable {
 
   private boolean isConfigured(Peer member) {
     return config.members().stream()
-        .anyMatch(
-            each ->
-                MemberNames.isOf(member.id(), each.id())
-                    || member.client().equals(each.client().toString()));
+        .anyMatch(each ->
+            MemberNames.isOf(member.id(), each.id())
+                || member.client().equals(each.client().toString()));
   }
 
   private void checkStanding() throws IOException {

@@ -386,11 +386,8 @@ public final class Rejoin {
             .filter(this::hasOwnAddresses)
             .findAny()
             .map(member -> MemberNames.nameOf(member.getServer()))
-            .map(
-                name ->
-                    ". If this server is "
-                        + name
-                        + ", set id and its entry in servers to that name")
+            .map(name ->
+                ". If this server is " + name + ", set id and its entry in servers to that name")
             .orElse("");
     throw cannot(
         "the cluster has no member "

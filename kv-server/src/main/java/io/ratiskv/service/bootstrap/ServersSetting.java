@@ -48,16 +48,15 @@ public final class ServersSetting {
       MemberNames.find(configured.id(), ids)
           .map(id -> members.get(ids.indexOf(id)))
           .filter(member -> !member.addresses().equals(configured.addresses()))
-          .ifPresent(
-              member ->
-                  warnings.add(
-                      String.format(
-                          "%s is configured with the addresses %s, but the cluster knows it as %s."
-                              + " Correct the servers setting, or move that"
-                              + " server with 'kv rejoin'. But if the whole cluster has moved, do not"
-                              + " rejoin yet: remove any aliases for its old names, and restart all"
-                              + " servers",
-                          configured.id(), configured.addresses(), member.addresses())));
+          .ifPresent(member ->
+              warnings.add(
+                  String.format(
+                      "%s is configured with the addresses %s, but the cluster knows it as %s."
+                          + " Correct the servers setting, or move that"
+                          + " server with 'kv rejoin'. But if the whole cluster has moved, do not"
+                          + " rejoin yet: remove any aliases for its old names, and restart all"
+                          + " servers",
+                      configured.id(), configured.addresses(), member.addresses())));
     }
     return warnings;
   }

@@ -138,11 +138,10 @@ final class UploadGate extends ChannelDuplexHandler {
     Http2Connection http = handler.connection();
     long[] bytes = {0};
     try {
-      http.forEachActiveStream(
-          stream -> {
-            bytes[0] += http.local().flowController().unconsumedBytes(stream);
-            return true;
-          });
+      http.forEachActiveStream(stream -> {
+        bytes[0] += http.local().flowController().unconsumedBytes(stream);
+        return true;
+      });
     } catch (Http2Exception e) {
       throw new IllegalStateException("only the visitor could have thrown this", e);
     }
@@ -155,11 +154,10 @@ final class UploadGate extends ChannelDuplexHandler {
       isMeasurementQueued = true;
       connection
           .eventLoop()
-          .execute(
-              () -> {
-                isMeasurementQueued = false;
-                measure();
-              });
+          .execute(() -> {
+            isMeasurementQueued = false;
+            measure();
+          });
     }
   }
 
@@ -235,23 +233,21 @@ final class UploadGate extends ChannelDuplexHandler {
     /** Reports that the call has asked for its next request. Thread-safe. */
     void passedOn() {
       if (isHolding) {
-        onEventLoop(
-            () -> {
-              if (isHolding) {
-                release();
-              }
-            });
+        onEventLoop(() -> {
+          if (isHolding) {
+            release();
+          }
+        });
       }
     }
 
     /** Reports the end of the call. Thread-safe. */
     void closed() {
-      onEventLoop(
-          () -> {
-            isClosed = true;
-            streams.remove(this);
-            release();
-          });
+      onEventLoop(() -> {
+        isClosed = true;
+        streams.remove(this);
+        release();
+      });
     }
 
     private void release() {

@@ -72,11 +72,10 @@ final class ClusterStatus {
     }
     return others
         .status(member.getKey(), member.getValue())
-        .thenApply(
-            reply ->
-                reply.hasStatus()
-                    ? responsive(member, reply.getStatus())
-                    : unresponsive(member, ": " + reply.getError()))
+        .thenApply(reply ->
+            reply.hasStatus()
+                ? responsive(member, reply.getStatus())
+                : unresponsive(member, ": " + reply.getError()))
         .completeOnTimeout(unresponsive(member, ""), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 

@@ -216,15 +216,14 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     // Later, because another connection is releasing its memory.
     channel
         .eventLoop()
-        .execute(
-            () -> {
-              if (state == State.READING && !waitsForMemory()) {
-                if (hasLentPermit) {
-                  refuse(tooManyRequests());
-                }
-                channel.config().setAutoRead(true);
-              }
-            });
+        .execute(() -> {
+          if (state == State.READING && !waitsForMemory()) {
+            if (hasLentPermit) {
+              refuse(tooManyRequests());
+            }
+            channel.config().setAutoRead(true);
+          }
+        });
   }
 
   private boolean waitsForMemory() {
@@ -341,18 +340,17 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
     channel
         .writeAndFlush(response)
-        .addListener(
-            sent -> {
-              server.unsentAllowance.addAndGet(bytes);
-              releasePermit();
-              if (state == State.CLOSING) {
-                channel.eventLoop().schedule(() -> channel.close(), LINGER_SECONDS, SECONDS);
-              } else if (keepAlive && sent.isSuccess()) {
-                expectRequest();
-              } else {
-                channel.close();
-              }
-            });
+        .addListener(sent -> {
+          server.unsentAllowance.addAndGet(bytes);
+          releasePermit();
+          if (state == State.CLOSING) {
+            channel.eventLoop().schedule(() -> channel.close(), LINGER_SECONDS, SECONDS);
+          } else if (keepAlive && sent.isSuccess()) {
+            expectRequest();
+          } else {
+            channel.close();
+          }
+        });
   }
 
   @SuppressWarnings("JavaUtilDate") // Netty's formatter only takes a Date.

@@ -50,13 +50,12 @@ final class HttpConnections {
     counted.add(channel);
     channel
         .closeFuture()
-        .addListener(
-            closed -> {
-              evictable.remove(channel);
-              if (counted.remove(channel)) {
-                descriptors.release();
-              }
-            });
+        .addListener(closed -> {
+          evictable.remove(channel);
+          if (counted.remove(channel)) {
+            descriptors.release();
+          }
+        });
     return true;
   }
 

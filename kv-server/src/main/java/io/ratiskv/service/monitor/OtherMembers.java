@@ -35,11 +35,10 @@ public final class OtherMembers {
     List<CompletableFuture<MemberStatuses.Member>> replies =
         members.stream().map(member -> status(member.id(), member.client())).toList();
     return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
-        .thenApply(
-            all ->
-                MemberStatuses.newBuilder()
-                    .addAllMembers(replies.stream().map(CompletableFuture::join).toList())
-                    .build());
+        .thenApply(all ->
+            MemberStatuses.newBuilder()
+                .addAllMembers(replies.stream().map(CompletableFuture::join).toList())
+                .build());
   }
 
   /** Returns one member's status, or the reason why it has none. Callers may share the future. */

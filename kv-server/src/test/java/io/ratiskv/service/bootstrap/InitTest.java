@@ -181,14 +181,13 @@ class InitTest {
   }
 
   private Future<Incarnation> firstStart(ServerConfig config) {
-    return thread.submit(
-        () -> {
-          try (Security security = Security.open(config.security());
-              DataDirectory data = DataDirectory.open(directory, ServersSetting.identity(config))) {
-            FirstStart.run(config, Deployment.STANDALONE, data, security, line -> status = line);
-            return data.incarnation();
-          }
-        });
+    return thread.submit(() -> {
+      try (Security security = Security.open(config.security());
+          DataDirectory data = DataDirectory.open(directory, ServersSetting.identity(config))) {
+        FirstStart.run(config, Deployment.STANDALONE, data, security, line -> status = line);
+        return data.incarnation();
+      }
+    });
   }
 
   private static void start(ServerConfig config) throws IOException {

@@ -106,13 +106,12 @@ class JoinCheckTest {
 
   private void assertRejected() {
     await()
-        .untilAsserted(
-            () ->
-                assertThatThrownBy(this::start)
-                    .hasMessageContainingAll("epoch 7", n3.member.client() + " belongs to epoch 8")
-                    .isInstanceOfSatisfying(
-                        DataDirectoryException.class,
-                        e -> assertThat(e.isDataLost()).as("would rejoin").isFalse()));
+        .untilAsserted(() ->
+            assertThatThrownBy(this::start)
+                .hasMessageContainingAll("epoch 7", n3.member.client() + " belongs to epoch 8")
+                .isInstanceOfSatisfying(
+                    DataDirectoryException.class,
+                    e -> assertThat(e.isDataLost()).as("would rejoin").isFalse()));
   }
 
   private void assertStarts() {

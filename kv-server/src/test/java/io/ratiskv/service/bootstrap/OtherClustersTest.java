@@ -241,10 +241,8 @@ class OtherClustersTest {
   void aListedMemberThatNeverReceivesTheChangeGivesUp() {
     Rejoin rejoin = Rejoin.asked(config, security, Duration.ZERO);
 
-    assertThatThrownBy(
-            () ->
-                rejoin.join(
-                    config.self(), ServerStatus::getDefaultInstance, () -> false, () -> false))
+    assertThatThrownBy(() ->
+            rejoin.join(config.self(), ServerStatus::getDefaultInstance, () -> false, () -> false))
         .isInstanceOf(MemberDataLostException.class)
         .hasMessage("n2 cannot rejoin: it has not received the change that adds it");
   }

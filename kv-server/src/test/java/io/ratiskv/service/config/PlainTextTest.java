@@ -80,10 +80,8 @@ class PlainTextTest {
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("10.1.2.3:6379");
     Member.Endpoint loopback = new Member.Endpoint("127.0.0.1", 6379);
-    assertThatThrownBy(
-            () ->
-                check(
-                    config("127.0.0.1", "127.0.0.1", security(FILES, FILES, true)).redis(loopback)))
+    assertThatThrownBy(() ->
+            check(config("127.0.0.1", "127.0.0.1", security(FILES, FILES, true)).redis(loopback)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("kv redis");
   }
@@ -98,11 +96,8 @@ class PlainTextTest {
         .hasMessageContaining("--tls-ca")
         .hasMessageContaining("--insecure-plain-text");
     Member.Endpoint http = new Member.Endpoint("10.1.2.3", 7201);
-    assertThatThrownBy(
-            () ->
-                check(
-                    config("127.0.0.1", "10.1.2.3", security(noAuthority, FILES, false))
-                        .http(http)))
+    assertThatThrownBy(() ->
+            check(config("127.0.0.1", "10.1.2.3", security(noAuthority, FILES, false)).http(http)))
         .hasMessageContaining("10.1.2.3:7201")
         .hasMessageContaining("--tls-ca");
     assertThatCode(

@@ -111,8 +111,7 @@ class ConnectionsTest {
   private static boolean isRefused(ManagedChannel channel) {
     try {
       channel.resetConnectBackoff();
-      var _ =
-          AdminGrpc.newBlockingStub(channel).getStatus(GetStatusRequest.getDefaultInstance());
+      var _ = AdminGrpc.newBlockingStub(channel).getStatus(GetStatusRequest.getDefaultInstance());
       throw new AssertionError("there is no such service");
     } catch (StatusRuntimeException e) {
       return e.getStatus().getCode() != Status.Code.UNIMPLEMENTED;

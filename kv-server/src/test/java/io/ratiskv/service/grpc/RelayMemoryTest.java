@@ -252,15 +252,14 @@ class RelayMemoryTest {
       ServerCallStreamObserver<WatchReply> out = (ServerCallStreamObserver<WatchReply>) observer;
       AtomicInteger left = new AtomicInteger(replies);
       out.setOnCancelHandler(cancelled::incrementAndGet);
-      out.setOnReadyHandler(
-          () -> {
-            while (left.get() > 0 && out.isReady()) {
-              out.onNext(reply);
-              if (left.decrementAndGet() == 0) {
-                out.onCompleted();
-              }
-            }
-          });
+      out.setOnReadyHandler(() -> {
+        while (left.get() > 0 && out.isReady()) {
+          out.onNext(reply);
+          if (left.decrementAndGet() == 0) {
+            out.onCompleted();
+          }
+        }
+      });
     }
   }
 }

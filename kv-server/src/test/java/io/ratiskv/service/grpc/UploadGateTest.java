@@ -114,10 +114,9 @@ class UploadGateTest {
     await().until(() -> memory.usedBytes() > 3 * MIB);
 
     await()
-        .until(
-            () -> {
-              passOn();
-              return received.get() == 12 && memory.usedBytes() == 0;
-            });
+        .until(() -> {
+          passOn();
+          return received.get() == 12 && memory.usedBytes() == 0;
+        });
   }
 }

@@ -22,12 +22,11 @@ class ClusterStatusTest {
     CountDownLatch answers = new CountDownLatch(1);
     ClusterStatus cluster =
         new ClusterStatus(
-            new OtherMembers(
-                endpoint -> {
-                  asked.countDown();
-                  await(answers);
-                  throw new IllegalStateException("Connection refused");
-                }));
+            new OtherMembers(endpoint -> {
+              asked.countDown();
+              await(answers);
+              throw new IllegalStateException("Connection refused");
+            }));
     CompletableFuture<String> first =
         CompletableFuture.supplyAsync(
             () -> cluster.ask(OWN, MEMBERS), task -> new Thread(task).start());

@@ -315,14 +315,13 @@ class HttpServerTest {
       await()
           .atMost(IDLE_TIMEOUT.multipliedBy(10))
           .ignoreExceptions()
-          .until(
-              () -> {
-                boolean hasEnded = streamEnded.getCount() == 0;
-                if (!hasEnded) {
-                  write(socket, "x");
-                }
-                return hasEnded;
-              });
+          .until(() -> {
+            boolean hasEnded = streamEnded.getCount() == 0;
+            if (!hasEnded) {
+              write(socket, "x");
+            }
+            return hasEnded;
+          });
     }
   }
 

@@ -53,14 +53,13 @@ class StatusPageTest {
   @Test
   void thePageShowsRolesLagThroughputAndEqualDigests() throws Exception {
     String page =
-        render(
-            () -> {
-              int time = asked.incrementAndGet();
-              return cluster(
-                  leader(time).setCommitIndex(1_000_700).build(),
-                  follower("n2", 1_000_500).setDigest(0xabcL).build(),
-                  null);
-            });
+        render(() -> {
+          int time = asked.incrementAndGet();
+          return cluster(
+              leader(time).setCommitIndex(1_000_700).build(),
+              follower("n2", 1_000_500).setDigest(0xabcL).build(),
+              null);
+        });
 
     assertThat(browser.text("cluster")).isEqualTo("Cluster shop <1>");
     assertThat(browser.text("words"))
@@ -102,12 +101,11 @@ class StatusPageTest {
   @Test
   void thePageShowsWhereDigestsDiffer() throws Exception {
     String page =
-        render(
-            () ->
-                cluster(
-                    leader(1).build(),
-                    follower("n2", 5).setDigest(0xdefL).build(),
-                    follower("n3", 5).build()));
+        render(() ->
+            cluster(
+                leader(1).build(),
+                follower("n2", 5).setDigest(0xdefL).build(),
+                follower("n3", 5).build()));
 
     assertThat(browser.text("words")).startsWith("DIGESTS DIFFER: n2 and n1 at index 77");
     assertThat(page).contains("role=\"status\" class=\"bad\"");
@@ -230,12 +228,11 @@ class StatusPageTest {
   @Test
   void theLatencyChartHasAGapWhereNoRespondingServerHasMeasuredOne() throws Exception {
     List<Long> micros = List.of(0L, 0L, 1000L, 0L, 1000L, 1000L);
-    render(
-        () ->
-            cluster(
-                leader(1).clearRecentWriteMicros().addAllRecentWriteMicros(micros).build(),
-                follower("n2", 5).addAllRecentWriteMicros(List.of(0L, 0L, 0L)).build(),
-                null));
+    render(() ->
+        cluster(
+            leader(1).clearRecentWriteMicros().addAllRecentWriteMicros(micros).build(),
+            follower("n2", 5).addAllRecentWriteMicros(List.of(0L, 0L, 0L)).build(),
+            null));
 
     assertThat(browser.evaluate("place('times').getAttribute('d')"))
         .isEqualTo("M146,2.0h0M148,2.0h0L149,2.0");

@@ -27,11 +27,10 @@ class EncodingCallTest {
             send(EncodingCall.on(channel, KvGrpc.getScanMethod(), CallOptions.DEFAULT));
 
         await()
-            .until(
-                () -> {
-                  System.gc();
-                  return request.refersTo(null);
-                });
+            .until(() -> {
+              System.gc();
+              return request.refersTo(null);
+            });
       } finally {
         channel.shutdownNow();
       }

@@ -113,29 +113,31 @@ record ClientWrite(
   private ServerMessage message(Reply reply) {
     ServerMessage.Builder message = ServerMessage.newBuilder();
     switch (reply) {
-case Reply.Applied applied -> {
-      boolean isFull = isDiskFull.getAsBoolean();
-      message.setApplied(
-          BatchReply.newBuilder()
-              .setSession(applied.session())
-              .setSequence(applied.sequence())
-              .setDuplicate(applied.duplicate())
-              .setDiskFull(isFull)
-              .setDiskFullReason(isFull ? diskFullReason.get() : "")
-              .setUnknownFields(result(applied.result())));
+      case Reply.Applied applied -> {
+        boolean isFull = isDiskFull.getAsBoolean();
+        message.setApplied(
+            BatchReply.newBuilder()
+                .setSession(applied.session())
+                .setSequence(applied.sequence())
+                .setDuplicate(applied.duplicate())
+                .setDiskFull(isFull)
+                .setDiskFullReason(isFull ? diskFullReason.get() : "")
+                .setUnknownFields(result(applied.result())));
+      }
+      case Reply.Opened opened ->
+          message.setOpened(
+              SessionOpened.newBuilder()
+                  .setSession(opened.session())
+                  .setNonce(command.getOpen().getNonce()));
+      case Reply.Closed closed ->
+          message.setClosed(SessionClosed.newBuilder().setSession(closed.session()));
+      default -> {
+        // A fence is the only other command that a client can send.
+        Reply.Fenced fenced = (Reply.Fenced) reply;
+        message.setFenced(
+            Fenced.newBuilder().setSession(fenced.session()).setSequence(fenced.sequence()));
+      }
     }
-case Reply.Opened opened -> message.setOpened(
-          SessionOpened.newBuilder()
-              .setSession(opened.session())
-              .setNonce(command.getOpen().getNonce()));
-case Reply.Closed closed -> message.setClosed(SessionClosed.newBuilder().setSession(closed.session()));
-default -> {
-      // A fence is the only other command that a client can send.
-      Reply.Fenced fenced = (Reply.Fenced) reply;
-      message.setFenced(
-          Fenced.newBuilder().setSession(fenced.session()).setSequence(fenced.sequence()));
-    }
-}
     return message.build();
   }
 

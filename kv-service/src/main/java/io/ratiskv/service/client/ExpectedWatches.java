@@ -95,12 +95,11 @@ final class ExpectedWatches {
           cursors.add(watched.open(range.keys, range.withPrevious, version, maxBytes, () -> {}));
         }
       }
-      watches.thread.execute(
-          () -> {
-            pending.release(ranges.size());
-            watches.follow(history);
-            cursors.forEach(cursor -> watched.expect(cursor, System.nanoTime()));
-          });
+      watches.thread.execute(() -> {
+        pending.release(ranges.size());
+        watches.follow(history);
+        cursors.forEach(cursor -> watched.expect(cursor, System.nanoTime()));
+      });
     }
 
     @Override

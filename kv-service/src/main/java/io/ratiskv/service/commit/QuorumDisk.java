@@ -12,9 +12,8 @@ import java.util.function.BinaryOperator;
  */
 public record QuorumDisk(String server, boolean isOwn, DiskSpace space) {
   private static final Comparator<QuorumDisk> BY_SPACE =
-      Comparator.<QuorumDisk>comparingLong(
-              disk ->
-                  disk.space.isLow() ? disk.space.free() + disk.space.temporary() : Long.MAX_VALUE)
+      Comparator.<QuorumDisk>comparingLong(disk ->
+              disk.space.isLow() ? disk.space.free() + disk.space.temporary() : Long.MAX_VALUE)
           .thenComparingLong(disk -> disk.space.maxWriteBytesPerSecond());
 
   /**

@@ -28,16 +28,15 @@ public final class StaleReads {
   public Refusal.@Nullable Builder offer(Request.ReadOnly read) {
     Refusal.Builder refusal = queue.admit(read);
     if (refusal == null) {
-      Background.THREADS.execute(
-          () -> {
-            queue.release(read);
-            Refusal.Builder unable = Refusals.unlessServing(raft.lifecycle());
-            if (unable != null) {
-              read.refused(unable);
-            } else {
-              serve(read);
-            }
-          });
+      Background.THREADS.execute(() -> {
+        queue.release(read);
+        Refusal.Builder unable = Refusals.unlessServing(raft.lifecycle());
+        if (unable != null) {
+          read.refused(unable);
+        } else {
+          serve(read);
+        }
+      });
     }
     return refusal;
   }

@@ -88,18 +88,17 @@ final class KeySample {
     }
     counted.addTo(prefixes);
     Set<ByteString> redundant = new HashSet<>();
-    prefixes.forEach(
-        (prefix, tally) -> {
-          for (ByteString shorter : prefixesOf(prefix)) {
-            Tally wider = prefixes.get(shorter);
-            if (wider != null
-                && shorter.size() < prefix.size()
-                && wider.events() == tally.events()
-                && wider.countedKeys() == tally.countedKeys()) {
-              redundant.add(shorter);
-            }
-          }
-        });
+    prefixes.forEach((prefix, tally) -> {
+      for (ByteString shorter : prefixesOf(prefix)) {
+        Tally wider = prefixes.get(shorter);
+        if (wider != null
+            && shorter.size() < prefix.size()
+            && wider.events() == tally.events()
+            && wider.countedKeys() == tally.countedKeys()) {
+          redundant.add(shorter);
+        }
+      }
+    });
     prefixes.keySet().removeAll(redundant);
     return prefixes;
   }

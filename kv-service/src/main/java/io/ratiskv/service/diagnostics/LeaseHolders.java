@@ -70,12 +70,11 @@ final class LeaseHolders {
 
   Map<Client.Id, Integer> countByClient() {
     Map<Client.Id, Integer> counts = new HashMap<>();
-    byLease.forEach(
-        (id, client) -> {
-          if (isOpen(id)) {
-            counts.merge(client.id, 1, Integer::sum);
-          }
-        });
+    byLease.forEach((id, client) -> {
+      if (isOpen(id)) {
+        counts.merge(client.id, 1, Integer::sum);
+      }
+    });
     return counts;
   }
 

@@ -69,16 +69,12 @@ final class LoadRanking {
   /** Ranks the keys or the prefixes of a sample. */
   LoadReport.Ranking ofKeys(KeySample from, Map<ByteString, Tally> tallies) {
     TopRows<LoadReport.Row> rows = newRows();
-    tallies.forEach(
-        (key, tally) -> {
-          if (!from.isNoise(tally)) {
-            rows.add(
-                LoadReport.Row.newBuilder()
-                    .setKey(key)
-                    .setCounts(tally.times(from.scale()))
-                    .build());
-          }
-        });
+    tallies.forEach((key, tally) -> {
+      if (!from.isNoise(tally)) {
+        rows.add(
+            LoadReport.Row.newBuilder().setKey(key).setCounts(tally.times(from.scale())).build());
+      }
+    });
     return LoadReport.Ranking.newBuilder().addAllRows(rows.list()).setTotal(tallies.size()).build();
   }
 

@@ -133,19 +133,18 @@ public final class AccessRules {
    * @param lines for each text that precedes the caller's name in a prefix, a line that has it
    */
   private static void checkNamesAreApart(NavigableMap<ByteString, Integer> lines) {
-    lines.forEach(
-        (head, line) -> {
-          for (var longer : lines.tailMap(head, false).entrySet()) {
-            if (!longer.getKey().startsWith(head)) {
-              break;
-            }
-            if (Rule.isInNames(longer.getKey().byteAt(head.size()))) {
-              throw new IllegalArgumentException(
-                  "line %d: a principal's name can make this prefix include the prefixes that line %d grants to others. Make the two prefixes differ before {name} in this line, or put {name} at the same position"
-                      .formatted(line, longer.getValue()));
-            }
-          }
-        });
+    lines.forEach((head, line) -> {
+      for (var longer : lines.tailMap(head, false).entrySet()) {
+        if (!longer.getKey().startsWith(head)) {
+          break;
+        }
+        if (Rule.isInNames(longer.getKey().byteAt(head.size()))) {
+          throw new IllegalArgumentException(
+              "line %d: a principal's name can make this prefix include the prefixes that line %d grants to others. Make the two prefixes differ before {name} in this line, or put {name} at the same position"
+                  .formatted(line, longer.getValue()));
+        }
+      }
+    });
   }
 
   /**

@@ -61,10 +61,9 @@ record Rule(Principal grantee, Action action, ByteString head, @Nullable ByteStr
     Role role =
         Role.parse(text.substring(0, Math.max(slash, 0)))
             .filter(found -> found == Role.CLIENT || found == Role.READ_ONLY)
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "'" + text + "' is neither client/NAME nor read-only/NAME"));
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    "'" + text + "' is neither client/NAME nor read-only/NAME"));
     String name = text.substring(slash + 1);
     if (!name.equals(ANY_NAME) && !Principal.isName(name)) {
       throw new IllegalArgumentException("'" + name + "' is neither a name nor *");

@@ -128,11 +128,10 @@ class ClientReadTest {
     WeakReference<KvState> replaced = new WeakReference<>(state);
     state = KvState.empty();
     await()
-        .until(
-            () -> {
-              System.gc();
-              return replaced.get() == null;
-            });
+        .until(() -> {
+          System.gc();
+          return replaced.get() == null;
+        });
 
     for (int sent = 1; sent < 4; sent++) {
       assertThat(client.sent()).hasSize(sent);

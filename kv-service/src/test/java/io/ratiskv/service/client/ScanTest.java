@@ -166,11 +166,10 @@ class ScanTest {
     var rules = new AtomicReference<>(AccessRules.parse(List.of("client/billing read *")));
     Quotas quotas = new Quotas(ClientLimits.DEFAULT, () -> 0);
     FakeCall<ScanReply> call = new FakeCall<>();
-    call.whenSent(
-        () -> {
-          String prefix = call.sent().size() == 1 ? "b/" : "c/";
-          rules.set(AccessRules.parse(List.of("client/billing read " + prefix)));
-        });
+    call.whenSent(() -> {
+      String prefix = call.sent().size() == 1 ? "b/" : "c/";
+      rules.set(AccessRules.parse(List.of("client/billing read " + prefix)));
+    });
 
     scans.begin(
         range("b/", "b0").build(),
@@ -260,14 +259,13 @@ class ScanTest {
   void aLongScanDoesNotDelayAShortOne() throws Exception {
     FakeCall<ScanReply> large = new FakeCall<>();
     FakeCall<ScanReply> small = new FakeCall<>();
-    large.whenSent(
-        () -> {
-          if (large.sent().size() == 1) {
-            scans.begin(range("x", "").build(), fullAccess, small);
-            nextLeadershipCheck();
-          }
-          assertThat(small.completed()).isEqualTo(large.sent().size() > 1);
-        });
+    large.whenSent(() -> {
+      if (large.sent().size() == 1) {
+        scans.begin(range("x", "").build(), fullAccess, small);
+        nextLeadershipCheck();
+      }
+      assertThat(small.completed()).isEqualTo(large.sent().size() > 1);
+    });
     begin(ScanRequest.newBuilder(), large);
 
     assertThat(keys(completed(large))).hasSize(5);

@@ -159,15 +159,12 @@ class WatchTest {
               each -> events.add("state " + text(each.getKey()) + "=" + text(each.getValue())));
       reply
           .getChangesList()
-          .forEach(
-              each ->
-                  events.add(
-                      each.getVersion()
-                          + " "
-                          + text(each.getKey())
-                          + (each.getDeleted()
-                              ? ""
-                              : "=" + extended(each) + text(each.getValue()))));
+          .forEach(each ->
+              events.add(
+                  each.getVersion()
+                      + " "
+                      + text(each.getKey())
+                      + (each.getDeleted() ? "" : "=" + extended(each) + text(each.getValue()))));
     }
     return events;
   }

@@ -261,10 +261,9 @@ class ReadOrderModelTest {
       private final List<Call> awaited =
           calls.stream()
               .filter(call -> call instanceof Put && !call.hasEnded && call.lingerNanos() == 0)
-              .filter(
-                  call ->
-                      wanted == Order.AFTER_ALL_WRITES
-                          || (wanted == Order.AFTER_OWN_WRITES && call.client == client))
+              .filter(call ->
+                  wanted == Order.AFTER_ALL_WRITES
+                      || (wanted == Order.AFTER_OWN_WRITES && call.client == client))
               .toList();
 
       private ScanRequest request() {

@@ -57,24 +57,26 @@ final class Digest {
 
   void reply(Reply reply) {
     switch (reply) {
-case Reply.Opened opened -> stream.putByte((byte) 1).putLong(opened.session());
-case Reply.Applied applied -> {
-      stream.putByte((byte) 2).putLong(applied.session()).putLong(applied.sequence());
-      stream.putBoolean(applied.duplicate()).putInt(applied.result().size());
-      stream.putBytes(applied.result().toByteArray());
+      case Reply.Opened opened -> stream.putByte((byte) 1).putLong(opened.session());
+      case Reply.Applied applied -> {
+        stream.putByte((byte) 2).putLong(applied.session()).putLong(applied.sequence());
+        stream.putBoolean(applied.duplicate()).putInt(applied.result().size());
+        stream.putBytes(applied.result().toByteArray());
+      }
+      case Reply.Closed closed -> stream.putByte((byte) 3).putLong(closed.session());
+      case Reply.Refused refused -> {
+        stream.putByte((byte) 4).putInt(refused.code().getNumber());
+        stream.putLong(refused.actual()).putLong(refused.limit());
+      }
+      case Reply.Fenced fenced ->
+          stream.putByte((byte) 5).putLong(fenced.session()).putLong(fenced.sequence());
+      case Reply.Expired expired ->
+          stream.putByte((byte) 6).putLong(expired.session()).putBoolean(expired.removed());
+      case Reply.Configured configured -> {
+        stream.putByte((byte) 7).putLong(configured.parameters().sessionTtlMillis());
+        configured.parameters().retiredServers().forEach(stream::putString);
+      }
     }
-case Reply.Closed closed -> stream.putByte((byte) 3).putLong(closed.session());
-case Reply.Refused refused -> {
-      stream.putByte((byte) 4).putInt(refused.code().getNumber());
-      stream.putLong(refused.actual()).putLong(refused.limit());
-    }
-case Reply.Fenced fenced -> stream.putByte((byte) 5).putLong(fenced.session()).putLong(fenced.sequence());
-case Reply.Expired expired -> stream.putByte((byte) 6).putLong(expired.session()).putBoolean(expired.removed());
-case Reply.Configured configured -> {
-      stream.putByte((byte) 7).putLong(configured.parameters().sessionTtlMillis());
-      configured.parameters().retiredServers().forEach(stream::putString);
-    }
-}
   }
 
   void end(long index) {

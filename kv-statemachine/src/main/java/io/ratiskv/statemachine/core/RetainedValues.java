@@ -68,12 +68,11 @@ public final class RetainedValues {
     newest = open.isEmpty() ? NO_VIEW : open.lastKey();
     Map.Entry<Long, Views> previous = open.lowerEntry(version);
     if (previous != null) {
-      views.bytesByOldest.forEach(
-          (oldest, bytes) -> {
-            if (oldest <= previous.getKey()) {
-              previous.getValue().add(oldest, bytes);
-            }
-          });
+      views.bytesByOldest.forEach((oldest, bytes) -> {
+        if (oldest <= previous.getKey()) {
+          previous.getValue().add(oldest, bytes);
+        }
+      });
     }
   }
 

@@ -28,12 +28,11 @@ public interface DatabaseProvider {
     DatabaseProvider provider =
         ServiceLoader.load(DatabaseProvider.class, DatabaseProvider.class.getClassLoader())
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new IOException(
-                        "the rocksdb engine and its data directories need the module"
-                            + " io.ratiskv:kv-rocksdb, which is not on the class path. Add it as a"
-                            + " dependency, in the version of the other Ratis KV libraries"));
+            .orElseThrow(() ->
+                new IOException(
+                    "the rocksdb engine and its data directories need the module"
+                        + " io.ratiskv:kv-rocksdb, which is not on the class path. Add it as a"
+                        + " dependency, in the version of the other Ratis KV libraries"));
     provider.loadLibrary();
     return provider;
   }

@@ -35,8 +35,7 @@ public final class TaskThread extends ScheduledThreadPoolExecutor {
 
   /** Runs a task after each period, even if an earlier run has thrown. */
   public void every(Duration period, Runnable task) {
-    var _ =
-        scheduleWithFixedDelay(task, period.toNanos(), period.toNanos(), TimeUnit.NANOSECONDS);
+    var _ = scheduleWithFixedDelay(task, period.toNanos(), period.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   @Override

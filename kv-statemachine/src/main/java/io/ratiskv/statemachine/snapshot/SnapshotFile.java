@@ -47,7 +47,9 @@ public record SnapshotFile(Path file, long term, long index) {
       }
     }
     found.sort(
-        Comparator.comparingLong(SnapshotFile::term).thenComparingLong(SnapshotFile::index).reversed());
+        Comparator.comparingLong(SnapshotFile::term)
+            .thenComparingLong(SnapshotFile::index)
+            .reversed());
     return found;
   }
 

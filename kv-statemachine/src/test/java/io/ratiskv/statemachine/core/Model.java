@@ -184,10 +184,8 @@ public final class Model {
     List<String> entries = new ArrayList<>();
     store
         .values()
-        .forEach(
-            (key, found) ->
-                entries.add(
-                    entry(key.toStringUtf8(), found.value().toStringUtf8(), found.version())));
+        .forEach((key, found) ->
+            entries.add(entry(key.toStringUtf8(), found.value().toStringUtf8(), found.version())));
     return entries;
   }
 

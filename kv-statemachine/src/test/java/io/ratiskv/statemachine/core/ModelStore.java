@@ -111,18 +111,17 @@ final class ModelStore {
     List<Operation> causes = new ArrayList<>();
     values
         .values()
-        .removeIf(
-            each -> {
-              if (each.expiry == null) {
-                return false;
-              }
-              Lease lease = leases.get(each.expiry.getLease());
-              boolean due = (lease == null ? each.deadline : lease.deadline) <= time;
-              if (due) {
-                causes.add(lease == null ? each.expiry : lease.last);
-              }
-              return due;
-            });
+        .removeIf(each -> {
+          if (each.expiry == null) {
+            return false;
+          }
+          Lease lease = leases.get(each.expiry.getLease());
+          boolean due = (lease == null ? each.deadline : lease.deadline) <= time;
+          if (due) {
+            causes.add(lease == null ? each.expiry : lease.last);
+          }
+          return due;
+        });
     leases.values().removeIf(lease -> lease.deadline <= time);
     version += causes.isEmpty() ? 0 : 1;
     return causes;

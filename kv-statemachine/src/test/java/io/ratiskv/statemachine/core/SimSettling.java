@@ -27,15 +27,15 @@ final class SimSettling {
 
   void settle(SimBatch batch, SimMessage response) {
     switch (response.reply()) {
-case Reply.Applied applied -> acked(batch, applied);
-case Reply.Fenced _ -> never(batch);
-case Reply.Refused refused -> refused(batch, response, refused.code());
-case null, default -> {
-      run.require(response.refusal() != null, () -> "an answer of the wrong kind: " + response);
-      batch.stopped();
-      client.retarget();
+      case Reply.Applied applied -> acked(batch, applied);
+      case Reply.Fenced _ -> never(batch);
+      case Reply.Refused refused -> refused(batch, response, refused.code());
+      case null, default -> {
+        run.require(response.refusal() != null, () -> "an answer of the wrong kind: " + response);
+        batch.stopped();
+        client.retarget();
+      }
     }
-}
   }
 
   private void acked(SimBatch batch, Reply.Applied applied) {

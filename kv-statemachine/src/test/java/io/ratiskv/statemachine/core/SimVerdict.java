@@ -98,15 +98,14 @@ final class SimVerdict {
     for (SimReplica replica : replicas) {
       log.model()
           .values()
-          .forEach(
-              (key, expected) -> {
-                Value found = replica.state().get(Bytes.copyOf(key));
-                run.require(
-                    found != null
-                        && found.version() == expected.version()
-                        && found.toByteString().equals(expected.value()),
-                    () -> "the value of " + key.toStringUtf8() + " isn't the model's");
-              });
+          .forEach((key, expected) -> {
+            Value found = replica.state().get(Bytes.copyOf(key));
+            run.require(
+                found != null
+                    && found.version() == expected.version()
+                    && found.toByteString().equals(expected.value()),
+                () -> "the value of " + key.toStringUtf8() + " isn't the model's");
+          });
     }
   }
 

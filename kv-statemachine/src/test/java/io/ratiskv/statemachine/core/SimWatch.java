@@ -48,21 +48,17 @@ final class SimWatch {
         state.openSessions().stream().collect(toMap(Session::id, Session::lastIndex));
     lastUses.keySet().retainAll(sessions.keySet());
     List<ExpireSession> expired = new ArrayList<>();
-    sessions.forEach(
-        (session, lastIndex) -> {
-          LastUse last = lastUses.get(session);
-          if (last == null
-              || last.lastIndex() < lastIndex
-              || (seesStreams && streams.isOpen(session))) {
-            lastUses.put(session, new LastUse(lastIndex, now));
-          } else if (now - last.millis() > state.parameters().sessionTtlMillis()) {
-            expired.add(
-                ExpireSession.newBuilder()
-                    .setSession(session)
-                    .setLastIndex(last.lastIndex())
-                    .build());
-          }
-        });
+    sessions.forEach((session, lastIndex) -> {
+      LastUse last = lastUses.get(session);
+      if (last == null
+          || last.lastIndex() < lastIndex
+          || (seesStreams && streams.isOpen(session))) {
+        lastUses.put(session, new LastUse(lastIndex, now));
+      } else if (now - last.millis() > state.parameters().sessionTtlMillis()) {
+        expired.add(
+            ExpireSession.newBuilder().setSession(session).setLastIndex(last.lastIndex()).build());
+      }
+    });
     return expired;
   }
 }

@@ -29,16 +29,14 @@ class TaskMonitorTest {
   @Test
   void anErrorInAnyKindOfTaskHaltsTheServer() throws InterruptedException {
     DaemonThreads.pool("pooled", 1)
-        .execute(
-            () -> {
-              throw new StackOverflowError();
-            });
+        .execute(() -> {
+          throw new StackOverflowError();
+        });
     assertThat(halts.take()).isEqualTo(Fatal.Reason.SERVICE_FAILED);
 
-    thread.execute(
-        () -> {
-          throw new CompletionException(new NoClassDefFoundError());
-        });
+    thread.execute(() -> {
+      throw new CompletionException(new NoClassDefFoundError());
+    });
     assertThat(halts.take()).isEqualTo(Fatal.Reason.SERVICE_FAILED);
 
     thread.every(
@@ -68,12 +66,11 @@ class TaskMonitorTest {
   void aHaltIsRepeatedIfItRunsOutOfMemory() {
     AtomicInteger attempts = new AtomicInteger();
     TaskMonitor second =
-        TaskMonitor.start(
-            (reason, message, cause) -> {
-              if (attempts.incrementAndGet() == 1) {
-                throw new OutOfMemoryError("simulated");
-              }
-            });
+        TaskMonitor.start((reason, message, cause) -> {
+          if (attempts.incrementAndGet() == 1) {
+            throw new OutOfMemoryError("simulated");
+          }
+        });
     try {
       TaskMonitor.failed(new OutOfMemoryError("simulated"));
     } finally {

@@ -57,11 +57,10 @@ class WritebackTest {
     writeback.pace(Duration.ofMillis(1));
 
     FutureTask<Boolean> paced =
-        new FutureTask<>(
-            () -> {
-              writeback.pace(forever);
-              return true;
-            });
+        new FutureTask<>(() -> {
+          writeback.pace(forever);
+          return true;
+        });
     Thread receiver = new Thread(paced);
     receiver.start();
     await().until(() -> receiver.getState() == Thread.State.TIMED_WAITING);
@@ -169,11 +168,10 @@ class WritebackTest {
 
   private void assertNextByteWaitsForTheSync(OutputStream out) throws Exception {
     FutureTask<Boolean> write =
-        new FutureTask<>(
-            () -> {
-              out.write(new byte[1]);
-              return true;
-            });
+        new FutureTask<>(() -> {
+          out.write(new byte[1]);
+          return true;
+        });
     Thread writer = new Thread(write);
     writer.start();
     await().until(() -> write.isDone() || writer.getState() == Thread.State.WAITING);
@@ -189,11 +187,10 @@ class WritebackTest {
   void theLastChunkWaitsForTheResultOfASyncInProgress() throws IOException {
     writeback.written(Writeback.STEP_BYTES);
     FutureTask<Boolean> last =
-        new FutureTask<>(
-            () -> {
-              writeback.check(true);
-              return true;
-            });
+        new FutureTask<>(() -> {
+          writeback.check(true);
+          return true;
+        });
     Thread receiver = new Thread(last);
     receiver.start();
     await().until(() -> receiver.getState() == Thread.State.WAITING);

@@ -57,15 +57,13 @@ final class Sample {
   /** Returns encoded operations, one for each of these keys. */
   static ByteString operations(Operation.Kind kind, IntStream keys, int valueBytes) {
     Operations.Builder operations = Operations.newBuilder();
-    keys.forEach(
-        key ->
-            operations.addOperation(
-                Operation.newBuilder()
-                    .setKind(kind)
-                    .setKey(key(key).toByteString())
-                    .setValue(
-                        UnsafeByteOperations.unsafeWrap(
-                            VALUES[key % VALUES.length], 0, valueBytes))));
+    keys.forEach(key ->
+        operations.addOperation(
+            Operation.newBuilder()
+                .setKind(kind)
+                .setKey(key(key).toByteString())
+                .setValue(
+                    UnsafeByteOperations.unsafeWrap(VALUES[key % VALUES.length], 0, valueBytes))));
     return operations.build().toByteString();
   }
 

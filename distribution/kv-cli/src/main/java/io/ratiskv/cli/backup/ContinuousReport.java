@@ -103,9 +103,8 @@ final class ContinuousReport {
   private static Json json(Path path, Inventory inventory, List<String> faults) {
     List<Json> ranges =
         inventory.ranges().stream()
-            .map(
-                range ->
-                    new Json().put("first", json(range.first())).put("last", json(range.last())))
+            .map(range ->
+                new Json().put("first", json(range.first())).put("last", json(range.last())))
             .toList();
     return new Json()
         .put("path", path.toString())

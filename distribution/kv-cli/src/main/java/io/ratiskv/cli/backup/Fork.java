@@ -172,12 +172,11 @@ final class Fork {
             .map(Survivor::cluster)
             .filter(Objects::nonNull)
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new CommandException(
-                        ExitCode.USAGE,
-                        "the identity file is corrupt or missing, so the name of the cluster is"
-                            + " unknown: specify it with --cluster"));
+            .orElseThrow(() ->
+                new CommandException(
+                    ExitCode.USAGE,
+                    "the identity file is corrupt or missing, so the name of the cluster is"
+                        + " unknown: specify it with --cluster"));
   }
 
   private static CommandException unusable(String reason) {

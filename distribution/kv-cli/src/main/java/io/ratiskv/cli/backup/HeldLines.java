@@ -112,44 +112,37 @@ final class HeldLines implements History.Sequel, AutoCloseable {
     BitSet marked = new BitSet();
     parts.values().forEach(part -> mark(part, marked));
     int[] next = {0};
-    lines.forEach(
-        bytes -> {
-          String line = new String(bytes, UTF_8);
-          output.add(marked.get(next[0]++) ? HistoryLines.markChangedLater(line) : line);
-        });
+    lines.forEach(bytes -> {
+      String line = new String(bytes, UTF_8);
+      output.add(marked.get(next[0]++) ? HistoryLines.markChangedLater(line) : line);
+    });
     output.finish();
   }
 
   private static void mark(Spool part, BitSet marked) {
     Map<ByteBuffer, Event> lastPuts = new HashMap<>();
     Map<ByteBuffer, Event> lastDeletions = new HashMap<>();
-    part.forEach(
-        record -> {
-          ByteBuffer bytes = ByteBuffer.wrap(record);
-          Event event =
-              new Event(KINDS[bytes.get()], bytes.getInt(), bytes.getLong(), bytes.getLong());
-          ByteBuffer key = bytes.slice();
-          switch (event.kind()) {
-            case PUT -> lastPuts.put(key, event);
-            case DELETION -> {
-              Event earlier =
-                  event.line() == NO_LINE
-                      ? lastDeletions.remove(key)
-                      : lastDeletions.put(key, event);
-              if (earlier != null) {
-                marked.set(earlier.line());
-              }
-            }
-            case EXPIRY_CHANGE -> {
-              Event put = lastPuts.get(key);
-              if (put != null
-                  && put.version() == event.version()
-                  && put.session() != event.session()) {
-                marked.set(put.line());
-              }
-            }
+    part.forEach(record -> {
+      ByteBuffer bytes = ByteBuffer.wrap(record);
+      Event event = new Event(KINDS[bytes.get()], bytes.getInt(), bytes.getLong(), bytes.getLong());
+      ByteBuffer key = bytes.slice();
+      switch (event.kind()) {
+        case PUT -> lastPuts.put(key, event);
+        case DELETION -> {
+          Event earlier =
+              event.line() == NO_LINE ? lastDeletions.remove(key) : lastDeletions.put(key, event);
+          if (earlier != null) {
+            marked.set(earlier.line());
           }
-        });
+        }
+        case EXPIRY_CHANGE -> {
+          Event put = lastPuts.get(key);
+          if (put != null && put.version() == event.version() && put.session() != event.session()) {
+            marked.set(put.line());
+          }
+        }
+      }
+    });
   }
 
   @Override

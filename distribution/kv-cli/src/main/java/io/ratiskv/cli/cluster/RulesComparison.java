@@ -22,11 +22,10 @@ final class RulesComparison {
 
   /** Returns whether two servers have had no rules in common for a minute. */
   boolean hasLastingDifference() {
-    return anyPair(
-        (one, other) ->
-            one.uptime().compareTo(PERIOD) > 0
-                && other.uptime().compareTo(PERIOD) > 0
-                && Collections.disjoint(one.rulesDigests(), other.rulesDigests()));
+    return anyPair((one, other) ->
+        one.uptime().compareTo(PERIOD) > 0
+            && other.uptime().compareTo(PERIOD) > 0
+            && Collections.disjoint(one.rulesDigests(), other.rulesDigests()));
   }
 
   /** Describes how the current rules differ; empty if they are equal. */

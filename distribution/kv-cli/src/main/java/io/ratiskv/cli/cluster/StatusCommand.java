@@ -294,10 +294,8 @@ public final class StatusCommand implements Callable<Integer> {
     try (KvAdmin admin = connection.admin(timeout)) {
       List<CompletableFuture<StatusResponse>> responses =
           servers.stream()
-              .map(
-                  server ->
-                      CompletableFuture.supplyAsync(
-                          () -> StatusResponse.ask(admin, server), threads))
+              .map(server ->
+                  CompletableFuture.supplyAsync(() -> StatusResponse.ask(admin, server), threads))
               .toList();
       return responses.stream().map(CompletableFuture::join).toList();
     } finally {

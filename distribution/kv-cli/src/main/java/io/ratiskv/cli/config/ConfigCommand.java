@@ -71,19 +71,18 @@ public final class ConfigCommand implements Callable<Integer> {
     int origins = width(rows.values().stream().map(Found::origin));
     // Values may be long, so they are in the last column.
     String format = "%-" + names + "s  %-" + origins + "s  %s%n";
-    rows.forEach(
-        (name, found) -> {
-          if (json) {
-            Json object = new Json().put("setting", name).put("from", found.origin());
-            shell.out().println(object.put("value", found.value()));
-          } else {
-            shell.out().printf(format, name, found.origin(), found.value());
-            if (name.equals("snapshot-entries")) {
-              // With this source, a script that lists the changed settings skips the note.
-              shell.out().printf(format, "#", "default", SNAPSHOT_ENTRIES_NOTE);
-            }
-          }
-        });
+    rows.forEach((name, found) -> {
+      if (json) {
+        Json object = new Json().put("setting", name).put("from", found.origin());
+        shell.out().println(object.put("value", found.value()));
+      } else {
+        shell.out().printf(format, name, found.origin(), found.value());
+        if (name.equals("snapshot-entries")) {
+          // With this source, a script that lists the changed settings skips the note.
+          shell.out().printf(format, "#", "default", SNAPSHOT_ENTRIES_NOTE);
+        }
+      }
+    });
     shell.flush();
     return ExitCode.DONE.number();
   }

@@ -64,13 +64,12 @@ public final class Settings implements IDefaultValueProvider {
 
   /** Reads the settings in the environment. Errors are reported later, by {@link #check}. */
   public Settings(Map<String, String> environment) {
-    environment.forEach(
-        (variable, value) -> {
-          if (isSetting(variable, value) && !TypedText.strip(value).isEmpty()) {
-            String name = variable.substring(PREFIX.length()).toLowerCase(Locale.ROOT);
-            add(name.replace('_', '-'), value, variable);
-          }
-        });
+    environment.forEach((variable, value) -> {
+      if (isSetting(variable, value) && !TypedText.strip(value).isEmpty()) {
+        String name = variable.substring(PREFIX.length()).toLowerCase(Locale.ROOT);
+        add(name.replace('_', '-'), value, variable);
+      }
+    });
   }
 
   /**

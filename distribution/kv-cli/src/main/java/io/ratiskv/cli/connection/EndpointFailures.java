@@ -54,21 +54,18 @@ public final class EndpointFailures {
     if (hasAnyResponded || System.nanoTime() - startNanos < GRACE.toNanos()) {
       return;
     }
-    failures.forEach(
-        (endpoint, failure) -> {
-          if (failure instanceof AccessDeniedException
-              || failure.getCause() instanceof SSLException
-              || failure.getCause() instanceof UncheckedIOException) {
-            throw notApplied(CommandException.reason(failure));
-          }
-          if (!hasTls
-              && failure.getCause() instanceof IOException
-              && presentsCertificate(endpoint)) {
-            throw notApplied(
-                endpoint
-                    + " requires TLS: specify --tls-ca, and a certificate with --tls-cert and --tls-key");
-          }
-        });
+    failures.forEach((endpoint, failure) -> {
+      if (failure instanceof AccessDeniedException
+          || failure.getCause() instanceof SSLException
+          || failure.getCause() instanceof UncheckedIOException) {
+        throw notApplied(CommandException.reason(failure));
+      }
+      if (!hasTls && failure.getCause() instanceof IOException && presentsCertificate(endpoint)) {
+        throw notApplied(
+            endpoint
+                + " requires TLS: specify --tls-ca, and a certificate with --tls-cert and --tls-key");
+      }
+    });
   }
 
   /** Tells a TLS port from a proxy without a server, which also closes a plaintext connection. */

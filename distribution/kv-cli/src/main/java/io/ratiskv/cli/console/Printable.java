@@ -11,16 +11,15 @@ public final class Printable {
   public static String json(String json) {
     StringBuilder shown = new StringBuilder(json.length());
     json.codePoints()
-        .forEach(
-            each -> {
-              if (KeyText.isInvisible(each)) {
-                for (char half : Character.toChars(each)) {
-                  shown.append("\\u").append(HexFormat.of().toHexDigits(half));
-                }
-              } else {
-                shown.appendCodePoint(each);
-              }
-            });
+        .forEach(each -> {
+          if (KeyText.isInvisible(each)) {
+            for (char half : Character.toChars(each)) {
+              shown.append("\\u").append(HexFormat.of().toHexDigits(half));
+            }
+          } else {
+            shown.appendCodePoint(each);
+          }
+        });
     return shown.toString();
   }
 }

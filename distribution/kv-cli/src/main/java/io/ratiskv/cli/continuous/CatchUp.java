@@ -25,14 +25,13 @@ final class CatchUp {
   /** Returns the last entry to copy; -1 if no server responds, and empty while replies are due. */
   OptionalLong target(Map<String, Status> servers) {
     List<State> awaited = new ArrayList<>();
-    servers.forEach(
-        (endpoint, status) -> {
-          if (status.state() != State.NOT_ASKED && status.askedNanos() - startNanos >= 0) {
-            applied.putIfAbsent(endpoint, status.appliedIndex());
-          } else {
-            awaited.add(status.state());
-          }
-        });
+    servers.forEach((endpoint, status) -> {
+      if (status.state() != State.NOT_ASKED && status.askedNanos() - startNanos >= 0) {
+        applied.putIfAbsent(endpoint, status.appliedIndex());
+      } else {
+        awaited.add(status.state());
+      }
+    });
     long target = applied.values().stream().mapToLong(Long::longValue).max().orElse(-1);
     boolean waits =
         target < 0

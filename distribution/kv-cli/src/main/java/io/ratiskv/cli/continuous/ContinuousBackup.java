@@ -239,12 +239,11 @@ public final class ContinuousBackup {
     }
     wanted.addAll(options.endpoints());
     wanted.remove("");
-    sources.forEach(
-        (endpoint, running) -> {
-          if (!wanted.contains(endpoint)) {
-            running.thread().interrupt();
-          }
-        });
+    sources.forEach((endpoint, running) -> {
+      if (!wanted.contains(endpoint)) {
+        running.thread().interrupt();
+      }
+    });
     sources.keySet().retainAll(wanted);
     for (String endpoint : wanted) {
       if (!sources.containsKey(endpoint)) {
@@ -288,13 +287,12 @@ public final class ContinuousBackup {
   }
 
   private void checkCredentials() {
-    sources.forEach(
-        (endpoint, running) -> {
-          KvException last = running.source().status().failure();
-          if (last != null) {
-            failures.failed(endpoint, last);
-          }
-        });
+    sources.forEach((endpoint, running) -> {
+      KvException last = running.source().status().failure();
+      if (last != null) {
+        failures.failed(endpoint, last);
+      }
+    });
     failures.checkCredentials();
   }
 }

@@ -229,12 +229,11 @@ public final class History {
       this.ranges = state.history().watched();
       this.cursor = ranges.open(keys, true, WatchedRanges.NO_VERSION, Long.MAX_VALUE, () -> {});
       if (expiryListener != null || sequel != null) {
-        state.onExpirySet(
-            (key, value) -> {
-              if (keys.contains(key)) {
-                newExpiries.add(new NewExpiry(key, value.version(), value.expiry()));
-              }
-            });
+        state.onExpirySet((key, value) -> {
+          if (keys.contains(key)) {
+            newExpiries.add(new NewExpiry(key, value.version(), value.expiry()));
+          }
+        });
       }
     }
 

@@ -94,11 +94,10 @@ final class LineAppends {
       int bytes = line.length;
       append
           .apply(line)
-          .whenComplete(
-              (result, why) -> {
-                recordResult(number, bytes, result, why);
-                budget.release(taken);
-              });
+          .whenComplete((result, why) -> {
+            recordResult(number, bytes, result, why);
+            budget.release(taken);
+          });
     }
   }
 

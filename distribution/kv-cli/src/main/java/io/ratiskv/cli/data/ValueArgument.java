@@ -10,7 +10,6 @@ import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.console.Windows;
 import io.ratiskv.protocol.Limits;
-import java.io.BufferedInputStream;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -109,14 +109,13 @@ final class ChildServers implements Servers {
 
   /** Calls the action whenever a server exits, with a description of its exit status. */
   private void onExit(BiConsumer<Child, String> action) {
-    children.forEach(
-        (server, child) -> {
-          var _ =
-              child
-                  .process()
-                  .onExit()
-                  .thenAccept(end -> action.accept(child, describeExit(server, end.exitValue())));
-        });
+    children.forEach((server, child) -> {
+      var _ =
+          child
+              .process()
+              .onExit()
+              .thenAccept(end -> action.accept(child, describeExit(server, end.exitValue())));
+    });
   }
 
   private static String describeExit(Member server, int code) {
@@ -155,14 +154,12 @@ final class ChildServers implements Servers {
 
   @Override
   public void announceExits() {
-    onExit(
-        (child, how) -> {
-          if (!closing) {
-            String again = ShellWords.join(child.words());
-            shell.note(
-                "\n" + how + " To restart it, run in another terminal:\n\n  " + again + "\n");
-          }
-        });
+    onExit((child, how) -> {
+      if (!closing) {
+        String again = ShellWords.join(child.words());
+        shell.note("\n" + how + " To restart it, run in another terminal:\n\n  " + again + "\n");
+      }
+    });
   }
 
   @Override

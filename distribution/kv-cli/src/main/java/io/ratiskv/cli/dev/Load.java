@@ -186,11 +186,10 @@ class Load {
     // unboundedly.
     Executor next = response.isDone() ? ForkJoinPool.commonPool() : Runnable::run;
     var _ =
-        response.whenComplete(
-            (completed, failure) -> {
-              result.end(kind, due, nanos(), failure);
-              completed(target, failure, next);
-            });
+        response.whenComplete((completed, failure) -> {
+          result.end(kind, due, nanos(), failure);
+          completed(target, failure, next);
+        });
   }
 
   private void completed(Target target, @Nullable Throwable failure, Executor next) {

@@ -130,14 +130,13 @@ final class Measurement {
   Map<String, Calls> calls() {
     Map<String, Calls> named = new LinkedHashMap<>();
     Calls all = new Calls();
-    calls.forEach(
-        (kind, same) -> {
-          if (same.latencies().getTotalCount() > 0) {
-            named.put(kind.toString(), same);
-          }
-          all.done().add(same.done().sum());
-          all.latencies().add(same.latencies());
-        });
+    calls.forEach((kind, same) -> {
+      if (same.latencies().getTotalCount() > 0) {
+        named.put(kind.toString(), same);
+      }
+      all.done().add(same.done().sum());
+      all.latencies().add(same.latencies());
+    });
     named.put(ALL, all);
     return named;
   }
@@ -159,13 +158,12 @@ final class Measurement {
     Map<String, Calls> calls = calls();
     List<String> lines = new ArrayList<>();
     lines.add(TITLES);
-    calls.forEach(
-        (name, same) -> {
-          // With only one kind of call, the total would repeat its row.
-          if (!name.equals(ALL) || calls.size() != 2) {
-            lines.add(row(name, same));
-          }
-        });
+    calls.forEach((name, same) -> {
+      // With only one kind of call, the total would repeat its row.
+      if (!name.equals(ALL) || calls.size() != 2) {
+        lines.add(row(name, same));
+      }
+    });
     lines.add("");
     if (lateness.getTotalCount() > 0) {
       // This lag is included in the latencies.
@@ -235,15 +233,14 @@ final class Measurement {
   String json(Map<String, String> labels) {
     Json calls = new Json();
     calls()
-        .forEach(
-            (name, same) -> {
-              Json json =
-                  new Json()
-                      .put("done", same.done().sum())
-                      .put("perSecond", same.done().sum() / seconds())
-                      .put("due", same.latencies().getTotalCount());
-              calls.put(name, percentiles(json, same.latencies(), "50", "90", "99", "99.9"));
-            });
+        .forEach((name, same) -> {
+          Json json =
+              new Json()
+                  .put("done", same.done().sum())
+                  .put("perSecond", same.done().sum() / seconds())
+                  .put("due", same.latencies().getTotalCount());
+          calls.put(name, percentiles(json, same.latencies(), "50", "90", "99", "99.9"));
+        });
     Json causes = new Json();
     failures.forEach((name, count) -> causes.put(name, count.sum()));
     Json json = new Json();

@@ -158,10 +158,9 @@ public final class LocalServers implements Servers {
     timer.shutdownNow();
     List<CompletableFuture<Void>> ends =
         servers.stream()
-            .map(
-                server ->
-                    CompletableFuture.runAsync(
-                        () -> close(server), task -> new Thread(task, "kv-stop").start()))
+            .map(server ->
+                CompletableFuture.runAsync(
+                    () -> close(server), task -> new Thread(task, "kv-stop").start()))
             .toList();
     ends.forEach(CompletableFuture::join);
   }

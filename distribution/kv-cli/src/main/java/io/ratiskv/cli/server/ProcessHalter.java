@@ -79,16 +79,15 @@ final class ProcessHalter implements Fatal {
       context.addTurboFilter(watch);
     }
     Thread.UncaughtExceptionHandler before = Thread.getDefaultUncaughtExceptionHandler();
-    Thread.setDefaultUncaughtExceptionHandler(
-        (thread, failure) -> {
-          watch.check(failure);
-          if (before != null) {
-            before.uncaughtException(thread, failure);
-          } else {
-            System.err.print("Exception in thread \"" + thread.getName() + "\" ");
-            failure.printStackTrace();
-          }
-        });
+    Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
+      watch.check(failure);
+      if (before != null) {
+        before.uncaughtException(thread, failure);
+      } else {
+        System.err.print("Exception in thread \"" + thread.getName() + "\" ");
+        failure.printStackTrace();
+      }
+    });
   }
 
   /** A log filter that halts the process when an {@link OutOfMemoryError} is logged. */

@@ -64,9 +64,8 @@ record RecentChanges(Shell shell, KvClient kv, Duration timeout) {
       warn(keys, "the caller may not read their common prefix");
     }
     return Arrays.stream(keys)
-        .filter(
-            key ->
-                versions.getOrDefault(ByteBuffer.wrap(plan.name(key)), 0L) > plan.lastVersion(key));
+        .filter(key ->
+            versions.getOrDefault(ByteBuffer.wrap(plan.name(key)), 0L) > plan.lastVersion(key));
   }
 
   private void warn(int[] keys, String reason) {

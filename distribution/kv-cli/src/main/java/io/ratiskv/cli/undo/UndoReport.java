@@ -57,18 +57,17 @@ record UndoReport(Shell shell, UndoPlan plan, KeyStates states, Set<Long> namedV
 
   /** Names each transaction that has both restored and skipped keys, once. */
   void namePartialTransactions(String restored) {
-    plan.forEachTransaction(
-        (keys, version) -> {
-          int[] skipped = Arrays.stream(keys).filter(this::isSkipped).toArray();
-          boolean restoresAny = Arrays.stream(keys).anyMatch(key -> states.of(key).isUndone());
-          if (skipped.length > 0 && restoresAny && namedVersions.add(version)) {
-            String others =
-                skipped.length == 1 ? "" : " and " + Count.of(skipped.length - 1L, "other key");
-            shell.note(
-                "warning: the transaction of version %d %s only in part, without %s%s"
-                    .formatted(version, restored, KeyText.of(plan.name(skipped[0])), others));
-          }
-        });
+    plan.forEachTransaction((keys, version) -> {
+      int[] skipped = Arrays.stream(keys).filter(this::isSkipped).toArray();
+      boolean restoresAny = Arrays.stream(keys).anyMatch(key -> states.of(key).isUndone());
+      if (skipped.length > 0 && restoresAny && namedVersions.add(version)) {
+        String others =
+            skipped.length == 1 ? "" : " and " + Count.of(skipped.length - 1L, "other key");
+        shell.note(
+            "warning: the transaction of version %d %s only in part, without %s%s"
+                .formatted(version, restored, KeyText.of(plan.name(skipped[0])), others));
+      }
+    });
   }
 
   private boolean isSkipped(int key) {

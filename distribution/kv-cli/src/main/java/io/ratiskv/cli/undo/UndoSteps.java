@@ -42,15 +42,14 @@ final class UndoSteps {
     int[] uses = new int[plan.keys()];
     plan.forEachTransaction((keys, version) -> Arrays.stream(keys).forEach(key -> uses[key]++));
     for (int maxUses : new int[] {4, 64, Integer.MAX_VALUE}) {
-      plan.forEachTransaction(
-          (all, version) -> {
-            int[] keys = Arrays.stream(all).filter(key -> uses[key] <= maxUses).toArray();
-            long commitParts = Arrays.stream(keys).mapToLong(plan::commitParts).sum();
-            if (fits(commitParts, Arrays.stream(keys).mapToLong(plan::commitBytes).sum())) {
-              int[] sorted = sort(keys, key -> Math.min(uses[key], 64));
-              Arrays.stream(sorted).forEach(key -> join(root(sorted[0]), root(key), parts, bytes));
-            }
-          });
+      plan.forEachTransaction((all, version) -> {
+        int[] keys = Arrays.stream(all).filter(key -> uses[key] <= maxUses).toArray();
+        long commitParts = Arrays.stream(keys).mapToLong(plan::commitParts).sum();
+        if (fits(commitParts, Arrays.stream(keys).mapToLong(plan::commitBytes).sum())) {
+          int[] sorted = sort(keys, key -> Math.min(uses[key], 64));
+          Arrays.stream(sorted).forEach(key -> join(root(sorted[0]), root(key), parts, bytes));
+        }
+      });
     }
   }
 

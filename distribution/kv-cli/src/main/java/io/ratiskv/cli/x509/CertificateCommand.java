@@ -78,13 +78,10 @@ public final class CertificateCommand implements Callable<Integer> {
   public Integer call() {
     Role role =
         Role.parse(roleName)
-            .orElseThrow(
-                () ->
-                    new CommandException(
-                        ExitCode.USAGE,
-                        "'"
-                            + roleName
-                            + "' is not one of peer, admin, client, read-only, monitor"));
+            .orElseThrow(() ->
+                new CommandException(
+                    ExitCode.USAGE,
+                    "'" + roleName + "' is not one of peer, admin, client, read-only, monitor"));
     if (!Principal.isName(name)) {
       throw new CommandException(
           ExitCode.USAGE,

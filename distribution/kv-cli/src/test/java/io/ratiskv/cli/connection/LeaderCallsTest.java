@@ -105,10 +105,9 @@ class LeaderCallsTest {
     String endpoint = "127.0.0.1:" + server.getPort();
 
     try (LeaderCalls calls = new LeaderCalls(List.of(endpoint), Duration.ofMillis(200), null)) {
-      assertThatThrownBy(
-              () ->
-                  calls.callWhileCatchingUp(
-                      endpoint, (admin, leader) -> admin.removeMember(leader, "n1")))
+      assertThatThrownBy(() ->
+              calls.callWhileCatchingUp(
+                  endpoint, (admin, leader) -> admin.removeMember(leader, "n1")))
           .isInstanceOfAny(KvException.class, CommandException.class);
     }
     assertThat(responses).contains(Status.OK);

@@ -49,12 +49,10 @@ class WindowsTest {
   @Test
   void anArgumentFromPowerShellThatCmdHasChangedIsRejected() {
     Map.of("a&b", "a", "a^b", "ab", "%OS%", "Windows_NT", "a >b", "a", "a\nb", "a", "|x", "")
-        .forEach(
-            (typed, left) ->
-                assertThatThrownBy(
-                        () -> received(fromPowerShell("put k " + typed), "put k " + left))
-                    .as(typed)
-                    .hasMessageContaining("cmd.exe has changed an argument"));
+        .forEach((typed, left) ->
+            assertThatThrownBy(() -> received(fromPowerShell("put k " + typed), "put k " + left))
+                .as(typed)
+                .hasMessageContaining("cmd.exe has changed an argument"));
     assertThatThrownBy(() -> WindowsArguments.ofBatchFile(Map.of("_kv_line", "put k a")))
         .hasMessageContaining("cmd.exe has changed an argument");
   }

@@ -68,19 +68,17 @@ class ContinuousBackupTest {
             directory, cluster.endpoints(), null, day, day, TIMEOUT, TestCluster.NAME);
     ContinuousBackup backup = new ContinuousBackup(options, notes::add, (file, summary) -> {});
     FutureTask<Boolean> running =
-        new FutureTask<>(
-            () -> {
-              backup.run();
-              return true;
-            });
+        new FutureTask<>(() -> {
+          backup.run();
+          return true;
+        });
     new Thread(running, "continuous-backup").start();
     try {
       await()
           .atMost(TIMEOUT)
-          .untilAsserted(
-              () ->
-                  assertThat(Run.kv("status", "--endpoints", cluster.endpoints().get(0)).out())
-                      .containsPattern("continuous backup: .* behind\n"));
+          .untilAsserted(() ->
+              assertThat(Run.kv("status", "--endpoints", cluster.endpoints().get(0)).out())
+                  .containsPattern("continuous backup: .* behind\n"));
       kv.put("last", "write");
       backup.stop();
 

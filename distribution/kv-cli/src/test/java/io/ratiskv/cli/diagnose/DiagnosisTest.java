@@ -102,11 +102,9 @@ class DiagnosisTest {
       kv.put("mixed/seen/2", "1", kv.lease(TIMEOUT));
 
       assertThat(kv("du", "mixed/", "--limit", "1")).contains("470 B     2  mixed/seen/");
-      eventually(
-          () ->
-              assertThat(kv("du", "--json"))
-                  .contains(
-                      "\"dataBytes\":" + admin.status(follower()).data().size() + ",\"rows\""));
+      eventually(() ->
+          assertThat(kv("du", "--json"))
+              .contains("\"dataBytes\":" + admin.status(follower()).data().size() + ",\"rows\""));
     }
   }
 
@@ -115,22 +113,21 @@ class DiagnosisTest {
     try (KvClient counter = client("counter");
         KvClient viewer = client("viewer")) {
       // On a busy machine, a whole sample can pass without a request.
-      eventually(
-          () -> {
-            counter.put("counted/1", "v");
-            var top = CompletableFuture.supplyAsync(() -> kv("top", "--time", "1s"));
-            while (!top.isDone()) {
-              var _ = counter.count(KeyRange.prefix("counted/"));
-              viewer.read(view -> view.count(KeyRange.prefix("counted/")));
-            }
-            String some = " +[1-9][\\d,]*\n";
+      eventually(() -> {
+        counter.put("counted/1", "v");
+        var top = CompletableFuture.supplyAsync(() -> kv("top", "--time", "1s"));
+        while (!top.isDone()) {
+          var _ = counter.count(KeyRange.prefix("counted/"));
+          viewer.read(view -> view.count(KeyRange.prefix("counted/")));
+        }
+        String some = " +[1-9][\\d,]*\n";
 
-            assertThat(top.join())
-                .containsPattern("FAILED  CLIENT +COUNTED\n")
-                .containsPattern("counter  " + ADDRESS + "  session \\d+" + some)
-                .containsPattern("viewer  " + ADDRESS + some)
-                .containsPattern("counted/" + some);
-          });
+        assertThat(top.join())
+            .containsPattern("FAILED  CLIENT +COUNTED\n")
+            .containsPattern("counter  " + ADDRESS + "  session \\d+" + some)
+            .containsPattern("viewer  " + ADDRESS + some)
+            .containsPattern("counted/" + some);
+      });
     }
   }
 
@@ -138,22 +135,21 @@ class DiagnosisTest {
   void equalClientsShareARowOfTheTableButNotOfTheJson() {
     try (KvClient first = client("twin");
         KvClient second = client("twin")) {
-      eventually(
-          () -> {
-            first.put("twin", "1");
-            second.put("twin", "2");
+      eventually(() -> {
+        first.put("twin", "1");
+        second.put("twin", "2");
 
-            List<String> sessions =
-                Pattern.compile("\"twin\"[^}]*\"session\":(\\d+)")
-                    .matcher(kv("clients", "--json"))
-                    .results()
-                    .map(found -> found.group(1))
-                    .toList();
-            assertThat(sessions).hasSize(2).doesNotHaveDuplicates();
-            // Clients of the same age have no fixed order.
-            String both = "(%1$s,%2$s|%2$s,%1$s)".formatted(sessions.get(0), sessions.get(1));
-            assertThat(kv("clients")).containsPattern("twin +127\\.0\\.0\\.1 .* 2  " + both + "\n");
-          });
+        List<String> sessions =
+            Pattern.compile("\"twin\"[^}]*\"session\":(\\d+)")
+                .matcher(kv("clients", "--json"))
+                .results()
+                .map(found -> found.group(1))
+                .toList();
+        assertThat(sessions).hasSize(2).doesNotHaveDuplicates();
+        // Clients of the same age have no fixed order.
+        String both = "(%1$s,%2$s|%2$s,%1$s)".formatted(sessions.get(0), sessions.get(1));
+        assertThat(kv("clients")).containsPattern("twin +127\\.0\\.0\\.1 .* 2  " + both + "\n");
+      });
     }
   }
 
@@ -162,24 +158,23 @@ class DiagnosisTest {
     try (KvClient reader = client("reader");
         KvClient writer = client("writer")) {
       writer.put("hot/price", "secret");
-      eventually(
-          () -> {
-            var top = CompletableFuture.supplyAsync(() -> kv("top", "--time", "1s"));
-            while (!top.isDone()) {
-              var _ = reader.get("hot/price");
-              assertThat(writer.put("hot/price", "new", If.absent()).applied()).isFalse();
-              var unusedCount = reader.scan(KeyRange.prefix("hot/")).count();
-            }
-            String some = " +[1-9][\\d,]*";
-            String bytes = " +[\\d.]+ \\w*B";
+      eventually(() -> {
+        var top = CompletableFuture.supplyAsync(() -> kv("top", "--time", "1s"));
+        while (!top.isDone()) {
+          var _ = reader.get("hot/price");
+          assertThat(writer.put("hot/price", "new", If.absent()).applied()).isFalse();
+          var unusedCount = reader.scan(KeyRange.prefix("hot/")).count();
+        }
+        String some = " +[1-9][\\d,]*";
+        String bytes = " +[\\d.]+ \\w*B";
 
-            assertThat(top.join())
-                .containsPattern(some + " +0" + bytes + " +0  reader  " + ADDRESS)
-                .containsPattern(" 0" + some + bytes + some + "  writer  " + ADDRESS)
-                .containsPattern(some + some + bytes + some + "  hot/\n")
-                .containsPattern(some + some + bytes + some + "  hot/price\n")
-                .doesNotContain("secret");
-          });
+        assertThat(top.join())
+            .containsPattern(some + " +0" + bytes + " +0  reader  " + ADDRESS)
+            .containsPattern(" 0" + some + bytes + some + "  writer  " + ADDRESS)
+            .containsPattern(some + some + bytes + some + "  hot/\n")
+            .containsPattern(some + some + bytes + some + "  hot/price\n")
+            .doesNotContain("secret");
+      });
     }
   }
 
@@ -216,11 +211,10 @@ class DiagnosisTest {
     try (KvClient kv = client(name)) {
       var unusedLease = kv.lease(TIMEOUT);
       var unusedMirror = kv.mirror(KeyRange.prefix("seats/"));
-      kv.read(
-          view -> {
-            eventually(() -> assertThat(kv("clients")).containsPattern(row));
-            return null;
-          });
+      kv.read(view -> {
+        eventually(() -> assertThat(kv("clients")).containsPattern(row));
+        return null;
+      });
       assertThat(kv("clients", "--json")).contains("\"name\":\"büro \\u001b[31m\"");
     }
     eventually(() -> assertThat(kv("clients")).doesNotContain("büro"));

@@ -150,10 +150,9 @@ final class Damage implements AutoCloseable {
   /** Commits a transaction without lines, and returns its version. */
   long good(Map<String, String> writes) {
     Transaction transaction = new Transaction();
-    writes.forEach(
-        (key, value) -> {
-          var _ = value.equals(NONE) ? transaction.delete(key) : transaction.put(key, value);
-        });
+    writes.forEach((key, value) -> {
+      var _ = value.equals(NONE) ? transaction.delete(key) : transaction.put(key, value);
+    });
     return kv.commit(transaction).version();
   }
 

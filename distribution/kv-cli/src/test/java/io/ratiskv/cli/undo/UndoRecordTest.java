@@ -140,17 +140,16 @@ class UndoRecordTest {
 
   @Test
   void anUndoStopsWhenASecondOneTakesOverEvenIfAllJobsLookUnrestored() {
-    assertThatThrownBy(
-            () ->
-                damage.undoWhile(
-                    true,
-                    commits -> {
-                      if (commits == 1) {
-                        assertThat(damage.undo().exitCode()).isZero();
-                        damage.consumeJobs();
-                      }
-                      return true;
-                    }))
+    assertThatThrownBy(() ->
+            damage.undoWhile(
+                true,
+                commits -> {
+                  if (commits == 1) {
+                    assertThat(damage.undo().exitCode()).isZero();
+                    damage.consumeJobs();
+                  }
+                  return true;
+                }))
         .hasMessageContaining("another undo");
 
     assertThat(damage.contents()).isEmpty();

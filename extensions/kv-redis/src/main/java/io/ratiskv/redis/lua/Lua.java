@@ -178,20 +178,21 @@ public final class Lua {
 
   static String type(Object value) {
     switch (value) {
-case Double _ -> {
-      return "number";
+      case Double _ -> {
+        return "number";
+      }
+      case String _ -> {
+        return "string";
+      }
+      case Boolean _ -> {
+        return "boolean";
+      }
+      case LuaTable _ -> {
+        return "table";
+      }
+      default -> {
+        return value == NIL ? "nil" : "function";
+      }
     }
-case String _ -> {
-      return "string";
-    }
-case Boolean _ -> {
-      return "boolean";
-    }
-case LuaTable _ -> {
-      return "table";
-    }
-default -> {return value == NIL ? "nil" : "function";}
-}
-    
   }
 }

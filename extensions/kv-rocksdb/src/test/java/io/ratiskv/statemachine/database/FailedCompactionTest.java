@@ -143,11 +143,10 @@ class FailedCompactionTest {
 
   private void checkUntilSmallerThan(int megabytes, SpaceReclaimer reclaimer) {
     await()
-        .untilAsserted(
-            () -> {
-              reclaimer.check();
-              assertThat(directory.bytes() / MIB).isLessThan(megabytes);
-            });
+        .untilAsserted(() -> {
+          reclaimer.check();
+          assertThat(directory.bytes() / MIB).isLessThan(megabytes);
+        });
   }
 
   private void putAndSeal(int megabytes) throws IOException {

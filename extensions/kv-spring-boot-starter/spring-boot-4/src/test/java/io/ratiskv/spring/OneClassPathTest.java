@@ -60,12 +60,11 @@ class OneClassPathTest {
       Optional<String> value =
           Optional.ofNullable(kv.get(request.getKey().toStringUtf8()).valueAsString());
       RangeResponse.Builder response = RangeResponse.newBuilder();
-      value.ifPresent(
-          text ->
-              response.addKvs(
-                  KeyValue.newBuilder()
-                      .setKey(request.getKey())
-                      .setValue(ByteString.copyFromUtf8(text))));
+      value.ifPresent(text ->
+          response.addKvs(
+              KeyValue.newBuilder()
+                  .setKey(request.getKey())
+                  .setValue(ByteString.copyFromUtf8(text))));
       observer.onNext(response.build());
       observer.onCompleted();
     }

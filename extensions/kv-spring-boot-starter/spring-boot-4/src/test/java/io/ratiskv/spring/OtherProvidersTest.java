@@ -53,38 +53,34 @@ class OtherProvidersTest {
     runner
         .withUserConfiguration(Caching.class)
         .withPropertyValues("ratiskv.cache.time-to-live=1m", "spring.cache.cache-names=entities")
-        .run(
-            context -> {
-              assertThat(context.getBean(javax.cache.CacheManager.class).getCacheNames())
-                  .containsExactly("entities");
-              CacheManager caches = context.getBean(CacheManager.class);
-              assertThat(context.getBean("cacheManager")).isSameAs(caches);
-              caches.getCache("prices").put("apple", 3);
-              assertThat(
-                      context.getBean(KvClient.class).count(KeyRange.prefix("shop/cache/prices/")))
-                  .isPositive();
-            });
+        .run(context -> {
+          assertThat(context.getBean(javax.cache.CacheManager.class).getCacheNames())
+              .containsExactly("entities");
+          CacheManager caches = context.getBean(CacheManager.class);
+          assertThat(context.getBean("cacheManager")).isSameAs(caches);
+          caches.getCache("prices").put("apple", 3);
+          assertThat(context.getBean(KvClient.class).count(KeyRange.prefix("shop/cache/prices/")))
+              .isPositive();
+        });
   }
 
   @Test
   void webFluxSessionsAreInTheCluster() {
-    runner.run(
-        context -> {
-          WebSessionStore store = context.getBean(DefaultWebSessionManager.class).getSessionStore();
-          WebSession session = store.createWebSession().block();
-          session.getAttributes().put("user", "anna");
-          session.getAttributes().put("cart", new ArrayList<String>());
-          session.save().block();
-          assertThat(
-                  context.getBean(KvClient.class).get("shop/sessions/" + session.getId()).found())
-              .isTrue();
+    runner.run(context -> {
+      WebSessionStore store = context.getBean(DefaultWebSessionManager.class).getSessionStore();
+      WebSession session = store.createWebSession().block();
+      session.getAttributes().put("user", "anna");
+      session.getAttributes().put("cart", new ArrayList<String>());
+      session.save().block();
+      assertThat(context.getBean(KvClient.class).get("shop/sessions/" + session.getId()).found())
+          .isTrue();
 
-          WebSession next = store.retrieveSession(session.getId()).block();
-          next.<List<String>>getRequiredAttribute("cart").add("tea");
-          next.save().block();
-          assertThat(store.retrieveSession(session.getId()).block().getAttributes())
-              .containsEntry("user", "anna")
-              .containsEntry("cart", List.of("tea"));
-        });
+      WebSession next = store.retrieveSession(session.getId()).block();
+      next.<List<String>>getRequiredAttribute("cart").add("tea");
+      next.save().block();
+      assertThat(store.retrieveSession(session.getId()).block().getAttributes())
+          .containsEntry("user", "anna")
+          .containsEntry("cart", List.of("tea"));
+    });
   }
 }

@@ -66,11 +66,10 @@ final class CallbackExecutor {
   }
 
   private void divert(Runnable task, Executor detour) {
-    detour.execute(
-        () -> {
-          entering.incrementAndGet();
-          new Submission(() -> enter(task), detour).submit(/* isDiverted= */ true);
-        });
+    detour.execute(() -> {
+      entering.incrementAndGet();
+      new Submission(() -> enter(task), detour).submit(/* isDiverted= */ true);
+    });
   }
 
   private void enter(Runnable task) {

@@ -39,16 +39,15 @@ public final class ClientThreads implements Executor {
   @Override
   public void execute(Runnable task) {
     unfinished.incrementAndGet();
-    workers.executeNow(
-        () -> {
-          running.add(Thread.currentThread());
-          try {
-            task.run();
-          } finally {
-            running.remove(Thread.currentThread());
-            unfinished.decrementAndGet();
-          }
-        });
+    workers.executeNow(() -> {
+      running.add(Thread.currentThread());
+      try {
+        task.run();
+      } finally {
+        running.remove(Thread.currentThread());
+        unfinished.decrementAndGet();
+      }
+    });
   }
 
   /** Waits for the client's other tasks, until {@code endNanos} or an interrupt. */

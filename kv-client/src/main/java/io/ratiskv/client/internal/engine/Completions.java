@@ -290,12 +290,11 @@ public final class Completions {
     }
     delivery.isQueued = true;
     try {
-      shared.execute(
-          () -> {
-            delivery.isQueued = false;
-            isSharedBlocked = false;
-            delivery.run();
-          });
+      shared.execute(() -> {
+        delivery.isQueued = false;
+        isSharedBlocked = false;
+        delivery.run();
+      });
       return true;
     } catch (RejectedExecutionException e) {
       // The last client has closed meanwhile.

@@ -56,11 +56,8 @@ final class Reads {
     void dropValues(int end) {
       results
           .subList(0, end)
-          .replaceAll(
-              one ->
-                  one == null || one.getValue().isEmpty()
-                      ? one
-                      : one.toBuilder().clearValue().build());
+          .replaceAll(one ->
+              one == null || one.getValue().isEmpty() ? one : one.toBuilder().clearValue().build());
     }
   }
 

@@ -79,12 +79,11 @@ public record Channels(@Nullable ClientTlsFiles tls, String client) {
     NettyChannelBuilder builder =
         NettyChannelBuilder.forTarget(ServerNames.target(endpoint.toString()))
             .setNameResolverArg(ServerNames.ORDER, order)
-            .channelFactory(
-                () -> {
-                  Channel socket = new NioSocketChannel();
-                  onSocket.accept(socket);
-                  return socket;
-                })
+            .channelFactory(() -> {
+              Channel socket = new NioSocketChannel();
+              onSocket.accept(socket);
+              return socket;
+            })
             .directExecutor()
             .disableRetry()
             .maxInboundMessageSize(Limits.MAX_MESSAGE_BYTES)

@@ -153,14 +153,13 @@ public final class NetworkThreads {
     Resources owner = resources;
     ThreadFactory factory =
         task ->
-            newThread(
-                () -> {
-                  try {
-                    task.run();
-                  } finally {
-                    recover(owner, created.get(0));
-                  }
-                });
+            newThread(() -> {
+              try {
+                task.run();
+              } finally {
+                recover(owner, created.get(0));
+              }
+            });
     var _ =
         new NioEventLoopGroup(1, factory) {
           @Override

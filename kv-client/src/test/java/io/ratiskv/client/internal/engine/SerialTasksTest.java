@@ -18,13 +18,12 @@ class SerialTasksTest {
 
   @Test
   void aTaskWaitsForALongOneThatMakesProgress() {
-    tasks.execute(
-        () -> {
-          tasks.execute(() -> ran.add("second"));
-          tasks.progressed(later);
-          tasks.rescue(later);
-          ran.add("first");
-        });
+    tasks.execute(() -> {
+      tasks.execute(() -> ran.add("second"));
+      tasks.progressed(later);
+      tasks.rescue(later);
+      ran.add("first");
+    });
     threads.remove().run();
 
     assertThat(ran).containsExactly("first", "second");
@@ -33,10 +32,9 @@ class SerialTasksTest {
 
   @Test
   void aTaskThatThrowsDoesNotHoldUpTheNext() {
-    tasks.execute(
-        () -> {
-          throw new IllegalStateException("a listener has failed");
-        });
+    tasks.execute(() -> {
+      throw new IllegalStateException("a listener has failed");
+    });
     tasks.execute(() -> ran.add("second"));
     assertThatIllegalStateException().isThrownBy(threads.remove()::run);
 
@@ -46,11 +44,10 @@ class SerialTasksTest {
 
   @Test
   void aTaskPassesABlockedOneWhoseThreadThenTakesNoFurtherTask() {
-    tasks.execute(
-        () -> {
-          tasks.execute(() -> ran.add("second"));
-          tasks.rescue(later);
-        });
+    tasks.execute(() -> {
+      tasks.execute(() -> ran.add("second"));
+      tasks.rescue(later);
+    });
     threads.remove().run();
     assertThat(ran).isEmpty();
 

@@ -31,11 +31,10 @@ class SharedWorkersTest {
     int threads = Math.max(1, Runtime.getRuntime().availableProcessors() - 1);
     CountDownLatch blocked = new CountDownLatch(threads);
     for (int i = 0; i < threads; i++) {
-      other.execute(
-          () -> {
-            blocked.countDown();
-            gate.acquireUninterruptibly();
-          });
+      other.execute(() -> {
+        blocked.countDown();
+        gate.acquireUninterruptibly();
+      });
     }
     assertThat(blocked.await(1, MINUTES)).isTrue();
   }

@@ -48,13 +48,12 @@ public final class Candidacy {
   private static synchronized List<RaftServer.Division> senders(RaftRpcRequestProto request) {
     return SERVERS.stream()
         .filter(server -> server.getId().toByteString().equals(request.getRequestorId()))
-        .filter(
-            server ->
-                server
-                    .getMemberId()
-                    .getGroupId()
-                    .toByteString()
-                    .equals(request.getRaftGroupId().getId()))
+        .filter(server ->
+            server
+                .getMemberId()
+                .getGroupId()
+                .toByteString()
+                .equals(request.getRaftGroupId().getId()))
         .toList();
   }
 

@@ -67,14 +67,13 @@ public final class FastFailover {
   public void streamEnded(RaftPeerId leader, RaftServer.Division division) {
     if (busy.compareAndSet(false, true)) {
       DaemonThreads.named(division.getId() + "-failover")
-          .newThread(
-              () -> {
-                try {
-                  replace(leader, division);
-                } finally {
-                  busy.set(false);
-                }
-              })
+          .newThread(() -> {
+            try {
+              replace(leader, division);
+            } finally {
+              busy.set(false);
+            }
+          })
           .start();
     }
   }

@@ -86,13 +86,12 @@ public final class PeerLinks {
     if (pinging.add(peer)) {
       var _ =
           PeerPing.send(server, peer)
-              .thenAccept(
-                  isAnswered -> {
-                    pinging.remove(peer);
-                    if (isAnswered && link.pingAnswered(sentNanos)) {
-                      LOG.info("{}: reconnected to {}", server.getId(), peer);
-                    }
-                  });
+              .thenAccept(isAnswered -> {
+                pinging.remove(peer);
+                if (isAnswered && link.pingAnswered(sentNanos)) {
+                  LOG.info("{}: reconnected to {}", server.getId(), peer);
+                }
+              });
     }
   }
 
@@ -104,11 +103,8 @@ public final class PeerLinks {
     // Ratis switches to new connections immediately, then waits seconds for the old ones to close.
     Thread closing =
         DaemonThreads.named(server.getId() + "-reconnect-" + peer)
-            .newThread(
-                () ->
-                    server
-                        .getServerRpc()
-                        .handleException(peer, new IOException("no response"), true));
+            .newThread(() ->
+                server.getServerRpc().handleException(peer, new IOException("no response"), true));
     closing.start();
     try {
       closing.join(DISCARD_MILLIS);

@@ -132,14 +132,13 @@ public final class ReplicationCalls implements ClientInterceptor {
 
     private void deliver(boolean inline, Runnable callback) {
       isInline = inline;
-      callbacks.execute(
-          () -> {
-            try {
-              callback.run();
-            } catch (RuntimeException e) {
-              cancel("failed to handle a response", e);
-            }
-          });
+      callbacks.execute(() -> {
+        try {
+          callback.run();
+        } catch (RuntimeException e) {
+          cancel("failed to handle a response", e);
+        }
+      });
     }
 
     /** Synchronized because {@link #cancel} comes from other threads than the appender's. */

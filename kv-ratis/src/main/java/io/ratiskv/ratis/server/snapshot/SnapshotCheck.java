@@ -69,8 +69,7 @@ public final class SnapshotCheck {
   /** Returns false if a later snapshot has deleted the file, which the transfer still has open. */
   private static boolean verify(SnapshotInfo snapshot) {
     try {
-      var _ =
-          new SnapshotFile(file(snapshot), snapshot.getTerm(), snapshot.getIndex()).check();
+      var _ = new SnapshotFile(file(snapshot), snapshot.getTerm(), snapshot.getIndex()).check();
       return true;
     } catch (NoSuchFileException e) {
       return false;
@@ -130,8 +129,7 @@ public final class SnapshotCheck {
 
     private boolean awaitBriefly(Check running) throws InterruptedException, ExecutionException {
       try {
-        var _ =
-            running.task().get(Timeouts.of(leader).heartbeat().toNanos(), TimeUnit.NANOSECONDS);
+        var _ = running.task().get(Timeouts.of(leader).heartbeat().toNanos(), TimeUnit.NANOSECONDS);
         return true;
       } catch (TimeoutException e) {
         return false;

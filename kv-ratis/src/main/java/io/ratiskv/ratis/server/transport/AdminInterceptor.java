@@ -114,18 +114,17 @@ record AdminInterceptor(RaftConfig.Port port, RaftServer server, ServerServiceDe
     Message.Builder copy = message.toBuilder();
     message
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              if (value instanceof Message part) {
-                copy.setField(field, withAddresses(part, members));
-              } else if (value instanceof List<?> parts) {
-                for (int i = 0; i < parts.size(); i++) {
-                  if (parts.get(i) instanceof Message part) {
-                    copy.setRepeatedField(field, i, withAddresses(part, members));
-                  }
-                }
+        .forEach((field, value) -> {
+          if (value instanceof Message part) {
+            copy.setField(field, withAddresses(part, members));
+          } else if (value instanceof List<?> parts) {
+            for (int i = 0; i < parts.size(); i++) {
+              if (parts.get(i) instanceof Message part) {
+                copy.setRepeatedField(field, i, withAddresses(part, members));
               }
-            });
+            }
+          }
+        });
     return copy.build();
   }
 

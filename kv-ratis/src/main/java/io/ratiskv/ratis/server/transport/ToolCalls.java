@@ -172,19 +172,18 @@ final class ToolCalls extends AdminProtocolServiceGrpc.AdminProtocolServiceImplB
         CompletableFuture.completedFuture(service)
             .thenCompose(action)
             .orTimeout(millis, TimeUnit.MILLISECONDS)
-            .whenComplete(
-                (index, failure) -> {
-                  if (failure == null) {
-                    send(reply(header, true).setLogIndex(index), out);
-                    return;
-                  }
-                  String why = what + outcome(failure, millis) + ": use " + command;
-                  if (command.equals(TRANSFER)) {
-                    failTransfer(header, why, out);
-                  } else {
-                    fail(header, why, out);
-                  }
-                });
+            .whenComplete((index, failure) -> {
+              if (failure == null) {
+                send(reply(header, true).setLogIndex(index), out);
+                return;
+              }
+              String why = what + outcome(failure, millis) + ": use " + command;
+              if (command.equals(TRANSFER)) {
+                failTransfer(header, why, out);
+              } else {
+                fail(header, why, out);
+              }
+            });
   }
 
   private static String outcome(Throwable failure, long millis) {

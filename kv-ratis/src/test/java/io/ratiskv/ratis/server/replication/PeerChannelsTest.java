@@ -94,11 +94,9 @@ class PeerChannelsTest {
     RequestVoteRequestProto request = RequestVoteRequestProto.newBuilder().setPreVote(true).build();
     Context.current()
         .withValue(ReplicationCalls.LINK, link)
-        .run(
-            () -> {
-              var _ =
-                  RaftServerProtocolServiceGrpc.newFutureStub(channel).requestVote(request);
-            });
+        .run(() -> {
+          var _ = RaftServerProtocolServiceGrpc.newFutureStub(channel).requestVote(request);
+        });
     return channel;
   }
 

@@ -29,14 +29,13 @@ class PeerPingTest extends ScriptedLeader {
 
       await()
           .pollInterval(Duration.ofMillis(10))
-          .untilAsserted(
-              () -> {
-                var _ = PeerPing.send(n1().getRaftServer(), n2.getId());
-                try (SocketChannel connection = port.accept()) {
-                  attempts.addAndGet(connection == null ? 0 : 1);
-                }
-                assertThat(attempts).hasValue(ATTEMPTS);
-              });
+          .untilAsserted(() -> {
+            var _ = PeerPing.send(n1().getRaftServer(), n2.getId());
+            try (SocketChannel connection = port.accept()) {
+              attempts.addAndGet(connection == null ? 0 : 1);
+            }
+            assertThat(attempts).hasValue(ATTEMPTS);
+          });
     }
   }
 }

@@ -214,12 +214,9 @@ class SnapshotTransferTest {
   /** Returns the chunks of a file, which all differ. */
   private static List<InstallSnapshotRequestProto> file(int chunks) {
     return IntStream.range(0, chunks)
-        .mapToObj(
-            i ->
-                chunk(
-                    i,
-                    ByteString.copyFromUtf8("%05d".formatted(i).repeat(BYTES / 5)),
-                    i == chunks - 1))
+        .mapToObj(i ->
+            chunk(
+                i, ByteString.copyFromUtf8("%05d".formatted(i).repeat(BYTES / 5)), i == chunks - 1))
         .toList();
   }
 

@@ -186,10 +186,9 @@ class PeerPortTest extends ScriptedLeader {
   @Test
   void thePeerPortRejectsRatisClientAndAdminCalls() throws Exception {
     start(true);
-    assertThatThrownBy(
-            () ->
-                AdminProtocolServiceGrpc.newBlockingStub(channel)
-                    .groupList(GroupListRequestProto.getDefaultInstance()))
+    assertThatThrownBy(() ->
+            AdminProtocolServiceGrpc.newBlockingStub(channel)
+                .groupList(GroupListRequestProto.getDefaultInstance()))
         .hasMessageContaining("only serves Raft");
     RaftClientProtocolServiceGrpc.newStub(channel)
         .unordered(observer(reply -> reply))

@@ -194,14 +194,13 @@ public final class DiskState {
      * applied. It must not be retried after a failure, because appends are not idempotent.
      */
     public void write() throws IOException {
-      database.write(
-          batch -> {
-            for (RadixWalk all = new RadixWalk(changes, KeyRange.ALL, false); all.next(); ) {
-              ((RowChange) all.value()).addTo(batch, all.key());
-            }
-            int oldParts = frameParts;
-            frameParts = MetaRow.addTo(batch, view, sizes, oldParts);
-          });
+      database.write(batch -> {
+        for (RadixWalk all = new RadixWalk(changes, KeyRange.ALL, false); all.next(); ) {
+          ((RowChange) all.value()).addTo(batch, all.key());
+        }
+        int oldParts = frameParts;
+        frameParts = MetaRow.addTo(batch, view, sizes, oldParts);
+      });
       written = new RevocableBase(database.base(), dataBytes(view.summary(), sizes), replacedBytes);
     }
 

@@ -80,20 +80,17 @@ public record Backup(Path file, SnapshotSummary summary) implements SnapshotSour
       throws IOException {
     List<Bytes> keys = new ArrayList<>();
     List<Value> values = new ArrayList<>();
-    in.each(
-        () -> {
-          keys.add(Bytes.wrap(in.items().readByteArray()));
-          long version = in.items().readUInt64();
-          values.add(Value.of(Bytes.wrap(in.items().readByteArray()), version));
-        });
+    in.each(() -> {
+      keys.add(Bytes.wrap(in.items().readByteArray()));
+      long version = in.items().readUInt64();
+      values.add(Value.of(Bytes.wrap(in.items().readByteArray()), version));
+    });
     if (in.next() == SnapshotFormat.EXPIRIES) {
-      in.each(
-          () -> {
-            int i = (int) in.number("position of a key", 0, keys.size() - 1);
-            Expiry expiry =
-                new Expiry(in.items().readUInt64(), in.items().readFixed64(), keys.get(i));
-            values.set(i, values.get(i).withExpiry(expiry));
-          });
+      in.each(() -> {
+        int i = (int) in.number("position of a key", 0, keys.size() - 1);
+        Expiry expiry = new Expiry(in.items().readUInt64(), in.items().readFixed64(), keys.get(i));
+        values.set(i, values.get(i).withExpiry(expiry));
+      });
     }
     for (int i = 0; i < keys.size(); i++) {
       visitor.entry(keys.get(i), values.get(i));

@@ -27,12 +27,11 @@ final class WithoutLeases implements SnapshotSource {
       throws IOException {
     unleased =
         visitor ->
-            all.visit(
-                (key, value) -> {
-                  if (!value.isLeased()) {
-                    visitor.entry(key, value);
-                  }
-                });
+            all.visit((key, value) -> {
+              if (!value.isLeased()) {
+                visitor.entry(key, value);
+              }
+            });
     unleased.visit(this::count);
     frame =
         new SnapshotView(

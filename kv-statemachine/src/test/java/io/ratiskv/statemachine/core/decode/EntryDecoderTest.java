@@ -226,14 +226,13 @@ class EntryDecoderTest {
         assertThatThrownBy(() -> EntryDecoder.decode(liar, 1))
             .isInstanceOf(MalformedException.class);
         long allocated =
-            Allocation.of(
-                () -> {
-                  try {
-                    EntryDecoder.decode(liar, 1);
-                  } catch (MalformedException expected) {
-                    // Only the allocation matters.
-                  }
-                });
+            Allocation.of(() -> {
+              try {
+                EntryDecoder.decode(liar, 1);
+              } catch (MalformedException expected) {
+                // Only the allocation matters.
+              }
+            });
         assertThat(allocated).isLessThan(64 << 10);
       }
     }
@@ -259,14 +258,13 @@ class EntryDecoderTest {
     List<Long> allocated = new ArrayList<>();
     for (byte[] entry : entries) {
       allocated.add(
-          Allocation.of(
-              () -> {
-                try {
-                  EntryDecoder.decode(entry, 1);
-                } catch (MalformedException expected) {
-                  // Only the allocation matters.
-                }
-              }));
+          Allocation.of(() -> {
+            try {
+              EntryDecoder.decode(entry, 1);
+            } catch (MalformedException expected) {
+              // Only the allocation matters.
+            }
+          }));
     }
     assertThat(allocated).allMatch(bytes -> bytes < 4L * Limits.MAX_ENTRY_BYTES);
   }

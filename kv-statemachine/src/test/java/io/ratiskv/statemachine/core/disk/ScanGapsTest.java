@@ -230,12 +230,11 @@ class ScanGapsTest {
   }
 
   private void finishSeal(RadixNode sealed) {
-    database.write(
-        batch -> {
-          for (RadixWalk all = new RadixWalk(sealed, KeyRange.ALL, false); all.next(); ) {
-            ((RowChange) all.value()).addTo(batch, all.key());
-          }
-        });
+    database.write(batch -> {
+      for (RadixWalk all = new RadixWalk(sealed, KeyRange.ALL, false); all.next(); ) {
+        ((RowChange) all.value()).addTo(batch, all.key());
+      }
+    });
     layers.finishSeal(database.base());
   }
 

@@ -89,12 +89,11 @@ class ValueTest {
     // Each append also allocates a Value and its Chunks, 56 bytes, and sometimes a longer array of
     // chunks.
     long allocated =
-        Allocation.of(
-            () -> {
-              for (int i = 0; i < 2_048; i++) {
-                newest.set(0, newest.get(0).append(tail, 2));
-              }
-            });
+        Allocation.of(() -> {
+          for (int i = 0; i < 2_048; i++) {
+            newest.set(0, newest.get(0).append(tail, 2));
+          }
+        });
     assertThat(newest.get(0).length()).isEqualTo(1 << 20);
     assertThat(allocated).isLessThan((1 << 20) + (64 << 10) + 2_048 * 64);
   }
