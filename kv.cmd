@@ -41,7 +41,7 @@ shift
 goto word
 
 :run
-"%_kv_java%" "-Djdk.serialFilter=!*" --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow %_kv_flags% %KV_JAVA_OPTS% -cp "%_kv_jars%" io.ratiskv.cli.WindowsMain
+"%_kv_java%" "-Djdk.serialFilter=!*" --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow %_kv_flags% %KV_JAVA_OPTS% -cp "%_kv_jars%" io.ratiskv.cli.WindowsMain
 exit /b %errorlevel%
 
 :changed

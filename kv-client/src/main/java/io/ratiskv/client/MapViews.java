@@ -49,7 +49,7 @@ final class MapViews {
     return element -> elements.contains(element) || encoded.get().contains(encoder.apply(element));
   }
 
-  private abstract static class SetView<K, V, T> extends AbstractSet<T> {
+  abstract static class SetView<K, V, T> extends AbstractSet<T> {
     final KvMap<K, V> map;
     final MapStore<K, V> store;
 

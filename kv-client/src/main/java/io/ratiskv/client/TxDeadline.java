@@ -85,7 +85,9 @@ final class TxDeadline {
     calls.reportConflict();
   }
 
-  /** Calls {@link Calls#commitInEpoch} in the remaining time. Returns false after a conflict. */
+  /**
+   * Calls {@link WriteCalls#commitInEpoch} in the remaining time. Returns false after a conflict.
+   */
   boolean commit(Kind kind, Transaction parts, long epoch, Runnable onQueued) {
     checkCommit();
     long start = nanoTime();

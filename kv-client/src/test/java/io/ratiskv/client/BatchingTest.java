@@ -3,7 +3,7 @@ package io.ratiskv.client;
 import static io.ratiskv.client.Harness.result;
 import static io.ratiskv.client.Messages.applied;
 import static io.ratiskv.client.Messages.found;
-import static io.ratiskv.client.Messages.values;
+import static io.ratiskv.client.Messages.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.Limits;
@@ -78,7 +78,7 @@ class BatchingTest {
     assertThat(batch.getSession()).isEqualTo(9);
     assertThat(batch.getSequence()).isEqualTo(2);
     assertThat(batch.getFirstUnanswered()).isEqualTo(2);
-    assertThat(values(batch)).containsExactly("lone");
+    assertThat(valuesOf(batch)).containsExactly("lone");
     stream.reply(applied(batch, 11));
     assertThat(result(put)).isEqualTo(new PutResult(true, 11));
   }
@@ -92,7 +92,7 @@ class BatchingTest {
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
     Batch batch = stream.takeBatch();
-    assertThat(values(batch)).isEqualTo(expected);
+    assertThat(valuesOf(batch)).isEqualTo(expected);
     stream.assertNothingSent();
     stream.reply(applied(batch, 10));
     for (int i = 0; i < appends.size(); i++) {
@@ -112,7 +112,7 @@ class BatchingTest {
 
     stream.reply(applied(first, 10));
     Batch batched = stream.takeBatch();
-    assertThat(values(batched)).containsExactly("third", "fourth");
+    assertThat(valuesOf(batched)).containsExactly("third", "fourth");
     assertThat(batched.getFirstUnanswered()).isEqualTo(2);
   }
 
@@ -167,7 +167,7 @@ class BatchingTest {
     }
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
-    assertThat(values(stream.takeBatch())).hasSize(Limits.MAX_BATCH_OPERATIONS);
+    assertThat(valuesOf(stream.takeBatch())).hasSize(Limits.MAX_BATCH_OPERATIONS);
 
     ScriptedTransport other = new ScriptedTransport();
     try (AsyncKvClient large = Harness.scripted(other).buildAsync()) {
@@ -177,9 +177,9 @@ class BatchingTest {
       stream = other.welcome();
       stream.open(9);
       Batch batch = stream.takeBatch();
-      assertThat(values(batch)).hasSize(1);
+      assertThat(valuesOf(batch)).hasSize(1);
       assertThat(batch.getOperations().size()).isLessThanOrEqualTo(Limits.MAX_BATCH_BYTES);
-      assertThat(values(stream.takeBatch())).hasSize(1);
+      assertThat(valuesOf(stream.takeBatch())).hasSize(1);
     }
   }
 
@@ -208,7 +208,7 @@ class BatchingTest {
     client.get("k");
     stream.assertNothingSent();
     stream.reply(applied(first, 10));
-    assertThat(values(stream.takeBatch())).containsExactly("third");
+    assertThat(valuesOf(stream.takeBatch())).containsExactly("third");
     assertThat(stream.takeRead().getAfterSequence()).isEqualTo(3);
   }
 
@@ -242,7 +242,7 @@ class BatchingTest {
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
     Batch batch = stream.takeBatch();
-    assertThat(values(batch)).containsExactly("v");
+    assertThat(valuesOf(batch)).containsExactly("v");
     assertThat(Messages.operations(batch).getOperation(0).getKey().toStringUtf8()).isEqualTo("k");
     assertThat(stream.takeRead().getKeys(0).toStringUtf8()).isEqualTo("k");
   }
@@ -257,7 +257,7 @@ class BatchingTest {
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
     Batch first = stream.takeBatch();
-    assertThat(values(first)).containsExactly("before");
+    assertThat(valuesOf(first)).containsExactly("before");
     Batch alone = stream.takeBatch();
     assertThat(Messages.operations(alone).getOperationList())
         .singleElement()

@@ -1,7 +1,7 @@
 package io.ratiskv.client;
 
 import static io.ratiskv.client.Messages.applied;
-import static io.ratiskv.client.Messages.values;
+import static io.ratiskv.client.Messages.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.internal.leader.Tuning;
@@ -47,14 +47,14 @@ class CallbackBatchingTest {
 
     stream.runNetworkTasks();
 
-    assertThat(values(stream.takeBatch())).containsExactly("a", "b", "c", "d");
+    assertThat(valuesOf(stream.takeBatch())).containsExactly("a", "b", "c", "d");
   }
 
   @Test
   void theOnlyCallOfAGroupIsSentWithoutTheNetworkThread() {
     runAsGroups(() -> put("only"));
 
-    assertThat(values(stream.takeBatch())).containsExactly("only");
+    assertThat(valuesOf(stream.takeBatch())).containsExactly("only");
   }
 
   /** If the burst left in two batches, the leader's commit delay would wait for a third. */
@@ -64,8 +64,8 @@ class CallbackBatchingTest {
 
     put("a", "b", "c");
 
-    assertThat(values(stream.takeBatch())).containsExactly("a");
-    assertThat(values(stream.takeBatch())).containsExactly("b");
+    assertThat(valuesOf(stream.takeBatch())).containsExactly("a");
+    assertThat(valuesOf(stream.takeBatch())).containsExactly("b");
     assertThat(stream.hasNetworkTasks()).isFalse();
   }
 
@@ -77,7 +77,7 @@ class CallbackBatchingTest {
       kv.count(KeyRange.all());
     });
 
-    assertThat(values(stream.takeBatch())).containsExactly("a", "b");
+    assertThat(valuesOf(stream.takeBatch())).containsExactly("a", "b");
     assertThat(stream.hasNetworkTasks()).isFalse();
   }
 
@@ -88,7 +88,7 @@ class CallbackBatchingTest {
 
     assertThat(puts.get(0).requestId()).isPresent();
 
-    assertThat(values(stream.takeBatch())).containsExactly("a", "b");
+    assertThat(valuesOf(stream.takeBatch())).containsExactly("a", "b");
   }
 
   @Test
@@ -101,7 +101,7 @@ class CallbackBatchingTest {
       put("kept");
     });
 
-    assertThat(values(stream.takeBatch())).containsExactly("kept");
+    assertThat(valuesOf(stream.takeBatch())).containsExactly("kept");
   }
 
   @Test
@@ -122,7 +122,7 @@ class CallbackBatchingTest {
     put("later");
 
     assertThat(stream.takeRead().getKeysCount()).isEqualTo(2);
-    assertThat(values(stream.takeBatch())).containsExactly("later");
+    assertThat(valuesOf(stream.takeBatch())).containsExactly("later");
   }
 
   @Test
@@ -132,7 +132,7 @@ class CallbackBatchingTest {
     stream.runNetworkTasks();
 
     assertThat(stream.takeRead().getKeysCount()).isEqualTo(2);
-    assertThat(values(stream.takeBatch())).containsExactly("later");
+    assertThat(valuesOf(stream.takeBatch())).containsExactly("later");
   }
 
   @Test
@@ -146,7 +146,7 @@ class CallbackBatchingTest {
 
     stream.runNetworkTasks();
 
-    assertThat(values(stream.takeBatch())).containsExactly("a", "b");
+    assertThat(valuesOf(stream.takeBatch())).containsExactly("a", "b");
     assertThat(stream.takeRead().getKeysCount()).isEqualTo(2);
   }
 
@@ -170,7 +170,7 @@ class CallbackBatchingTest {
 
     ScriptedTransport.Session next = transport.welcome();
     next.open(9);
-    assertThat(values(next.takeBatch())).containsExactly("a", "b");
+    assertThat(valuesOf(next.takeBatch())).containsExactly("a", "b");
   }
 
   @Test
@@ -189,7 +189,7 @@ class CallbackBatchingTest {
 
     close();
 
-    assertThat(values(stream.takeBatch())).containsExactly("a", "b");
+    assertThat(valuesOf(stream.takeBatch())).containsExactly("a", "b");
   }
 
   private List<KvFuture<PutResult>> put(String... values) {

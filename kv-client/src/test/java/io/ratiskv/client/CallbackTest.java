@@ -2,7 +2,7 @@ package io.ratiskv.client;
 
 import static io.ratiskv.client.Harness.result;
 import static io.ratiskv.client.Messages.applied;
-import static io.ratiskv.client.Messages.values;
+import static io.ratiskv.client.Messages.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -171,7 +171,7 @@ class CallbackTest {
       stream.open(9);
       stream.reply(applied(stream.takeBatch(), 10));
       Batch batched = stream.takeBatch();
-      assertThat(values(batched)).containsExactly("b", "b", "b", "b", "b");
+      assertThat(valuesOf(batched)).containsExactly("b", "b", "b", "b", "b");
       stream.reply(applied(batched, 11));
       for (int i = 0; i < seconds.size(); i++) {
         assertThat(result(seconds.get(i)).version()).isEqualTo(11 + i);

@@ -4,7 +4,7 @@ import static io.ratiskv.client.Harness.result;
 import static io.ratiskv.client.Messages.applied;
 import static io.ratiskv.client.Messages.fenced;
 import static io.ratiskv.client.Messages.found;
-import static io.ratiskv.client.Messages.values;
+import static io.ratiskv.client.Messages.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.Batch;
@@ -54,7 +54,7 @@ class CancelTest {
 
     stream.open(9);
     Batch batch = stream.takeBatch();
-    assertThat(values(batch)).containsExactly("kept");
+    assertThat(valuesOf(batch)).containsExactly("kept");
     stream.reply(applied(batch, 10));
     assertThat(result(kept).version()).isEqualTo(10);
     assertThat(cancelled).isCancelled();
@@ -164,7 +164,7 @@ class CancelTest {
     assertThat(client.put("k", "b")).isNotDone();
     ScriptedTransport.Session stream = transport.welcome();
     stream.open(9);
-    assertThat(values(stream.takeBatch())).containsExactly("a", "b");
+    assertThat(valuesOf(stream.takeBatch())).containsExactly("a", "b");
   }
 
   @Test
@@ -181,7 +181,7 @@ class CancelTest {
     // If the deletion had continued, its next request would precede this put.
     CompletableFuture<PutResult> put = client.put("k", "v");
     Batch next = stream.takeBatch();
-    assertThat(values(next)).containsExactly("v");
+    assertThat(valuesOf(next)).containsExactly("v");
     stream.reply(applied(next, 11));
     assertThat(result(put).version()).isEqualTo(11);
     stream.assertNothingSent();

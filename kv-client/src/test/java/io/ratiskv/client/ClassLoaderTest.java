@@ -104,7 +104,7 @@ class ClassLoaderTest {
       program(loader).run();
       assertThat(Thread.getAllStackTraces().keySet())
           .filteredOn(thread -> thread != Thread.currentThread())
-          .noneMatch(thread -> thread.getContextClassLoader() == loader);
+          .noneMatch(thread -> loader.equals(thread.getContextClassLoader()));
       Thread.currentThread().setContextClassLoader(own);
       return loader;
     }

@@ -4,7 +4,7 @@ import static io.ratiskv.client.Harness.failure;
 import static io.ratiskv.client.Harness.ready;
 import static io.ratiskv.client.Harness.result;
 import static io.ratiskv.client.Messages.applied;
-import static io.ratiskv.client.Messages.values;
+import static io.ratiskv.client.Messages.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -50,7 +50,7 @@ class DeadlineTest {
     stream.reply(Messages.welcome());
     stream.open(9);
     Batch batch = stream.takeBatch();
-    assertThat(values(batch)).containsExactly("in time");
+    assertThat(valuesOf(batch)).containsExactly("in time");
     stream.reply(applied(batch, 10));
     assertThat(result(inTime).version()).isEqualTo(10);
   }
@@ -178,7 +178,7 @@ class DeadlineTest {
     CompletableFuture<PutResult> next = async.put("k", "next");
     stream.open(9);
     Batch batch = stream.takeBatch();
-    assertThat(values(batch)).containsExactly("next");
+    assertThat(valuesOf(batch)).containsExactly("next");
     Thread.currentThread().interrupt();
     assertThatThrownBy(() -> client.put("k", "sent"))
         .satisfies(

@@ -10,7 +10,7 @@ import static io.ratiskv.client.Harness.unknown;
 import static io.ratiskv.client.Messages.applied;
 import static io.ratiskv.client.Messages.fenced;
 import static io.ratiskv.client.Messages.refused;
-import static io.ratiskv.client.Messages.values;
+import static io.ratiskv.client.Messages.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.Fingerprint;
@@ -243,7 +243,7 @@ class FencedBatchTest {
     assertLost(resolve, "the session is gone");
     client.put("k", "next");
     stream.open(20);
-    assertThat(values(stream.takeBatch())).containsExactly("next");
+    assertThat(valuesOf(stream.takeBatch())).containsExactly("next");
   }
 
   @Test

@@ -273,7 +273,7 @@ class FindingTheLeaderTest {
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
     return Thread.getAllStackTraces().keySet().stream()
         .filter(thread -> thread.getName().startsWith("ratiskv-client-"))
-        .mapToLong(thread -> threads.getThreadCpuTime(thread.getId()))
+        .mapToLong(thread -> threads.getThreadCpuTime(thread.threadId()))
         .sum();
   }
 

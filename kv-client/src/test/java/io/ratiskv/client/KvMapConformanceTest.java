@@ -43,6 +43,7 @@ class KvMapConformanceTest {
             .createTestSuite());
   }
 
+  @SuppressWarnings("JdkObsolete") // Guava's suites use JUnit 3.
   private static DynamicNode node(junit.framework.Test test) {
     return test instanceof TestSuite suite
         ? dynamicContainer(

@@ -124,7 +124,7 @@ class LeaseKeepingTest {
     lease.renew();
     ScriptedTransport.Session next = transport.welcome();
     next.open(9);
-    assertThat(Messages.values(take(next, Operation.Kind.RENEW_LEASE)))
+    assertThat(Messages.valuesOf(take(next, Operation.Kind.RENEW_LEASE)))
         .containsExactly("", "1", "2", "3", "4");
   }
 
@@ -141,7 +141,8 @@ class LeaseKeepingTest {
     client.get("k");
     stream.assertNothingSent();
     stream.reply(applied(first, 11));
-    assertThat(Messages.values(take(stream, Operation.Kind.RENEW_LEASE))).containsExactly("", "3");
+    assertThat(Messages.valuesOf(take(stream, Operation.Kind.RENEW_LEASE)))
+        .containsExactly("", "3");
     assertThat(stream.takeRead().getAfterSequence()).isEqualTo(4);
   }
 

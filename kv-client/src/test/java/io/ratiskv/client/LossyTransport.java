@@ -11,7 +11,6 @@ import io.ratiskv.protocol.v1.ScanRequest;
 import io.ratiskv.protocol.v1.ServerMessage;
 import io.ratiskv.protocol.v1.WatchReply;
 import io.ratiskv.protocol.v1.WatchRequest;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.Random;
@@ -161,7 +160,7 @@ final class LossyTransport implements Transport {
       if (!calm && roll(20) == 0) {
         return List.of(Messages.refused(message, Code.OVERLOADED));
       }
-      return new ArrayList<>(state.answer(message));
+      return List.copyOf(state.answer(message));
     }
   }
 }

@@ -10,7 +10,7 @@ import static io.ratiskv.client.Harness.unknown;
 import static io.ratiskv.client.Messages.applied;
 import static io.ratiskv.client.Messages.fenced;
 import static io.ratiskv.client.Messages.refused;
-import static io.ratiskv.client.Messages.values;
+import static io.ratiskv.client.Messages.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -221,7 +221,7 @@ class ResolveTest {
     assertThat(unknown(second)).hasToString("0-9-2-0");
     restored.open(9);
     Batch batch = restored.takeBatch();
-    assertThat(values(batch)).containsExactly("unsent");
+    assertThat(valuesOf(batch)).containsExactly("unsent");
     assertThat(batch.getSequence()).isEqualTo(1);
     assertLost(client.resolve(id), "epoch 0");
     // This batch has the same session ID and sequence number, but a different epoch.

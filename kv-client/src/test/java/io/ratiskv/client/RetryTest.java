@@ -5,7 +5,7 @@ import static io.ratiskv.client.Harness.result;
 import static io.ratiskv.client.Messages.applied;
 import static io.ratiskv.client.Messages.found;
 import static io.ratiskv.client.Messages.refused;
-import static io.ratiskv.client.Messages.values;
+import static io.ratiskv.client.Messages.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.internal.leader.Tuning;
@@ -161,7 +161,7 @@ class RetryTest {
       assertThat(System.nanoTime() - start)
           .as("later calls do not end the backoff, which jitter shortens by at most half")
           .isGreaterThanOrEqualTo(slow.minBackoffNanos() / 2);
-      assertThat(values(stream.takeBatch())).containsExactly("b");
+      assertThat(valuesOf(stream.takeBatch())).containsExactly("b");
       assertThat(stream.takeRead().getAfterSequence()).isEqualTo(2);
     }
   }
@@ -193,7 +193,7 @@ class RetryTest {
     Batch batch = stream.takeBatch();
     assertThat(batch.getSession()).isEqualTo(20);
     assertThat(batch.getSequence()).isEqualTo(1);
-    assertThat(values(batch)).containsExactly("c");
+    assertThat(valuesOf(batch)).containsExactly("c");
     stream.reply(applied(batch, 21));
     assertThat(result(unsent).version()).isEqualTo(21);
   }
@@ -278,7 +278,7 @@ class RetryTest {
     stream.assertNothingSent();
     client.put("k", "c");
     stream.open(20);
-    assertThat(values(stream.takeBatch())).containsExactly("c");
+    assertThat(valuesOf(stream.takeBatch())).containsExactly("c");
   }
 
   @Test

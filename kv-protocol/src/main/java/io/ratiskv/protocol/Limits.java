@@ -7,7 +7,7 @@ import io.ratiskv.protocol.v1.Transaction;
  *
  * <p>Some of them determine how a log entry is applied. Those are identical on every server, are
  * recorded in each snapshot, and change only with the log entry format. None is configurable, but
- * from {@link FeatureLevel#SESSION_LIMITS} on an entry can raise those that say so.
+ * from feature level 7 on an entry can raise those that say so.
  */
 public final class Limits {
   /** The maximum length of a key, in bytes. The minimum is one byte. */
@@ -21,8 +21,7 @@ public final class Limits {
 
   /**
    * The maximum number of conditions and operations in all transactions of a batch, which bounds
-   * the size of its reply. From {@link FeatureLevel#LARGE_TRANSACTIONS} on, one transaction may
-   * have all of them.
+   * the size of its reply. From feature level 8 on, one transaction may have all of them.
    */
   public static final int MAX_TRANSACTION_PARTS = 8 * MAX_BATCH_OPERATIONS;
 

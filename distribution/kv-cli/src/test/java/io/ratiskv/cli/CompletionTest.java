@@ -14,12 +14,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class CompletionTest {
-  /**
-   * Prints bash's completions for the last word, using the function that picocli's script defines.
-   */
-  private static final String BASH =
-      "source %s; COMP_WORDS=(%s); COMP_CWORD=%d; _complete_kv; echo ${COMPREPLY[@]}";
-
   @TempDir private Path directory;
 
   @Slow
@@ -30,7 +24,11 @@ class CompletionTest {
     assertThat(run.exitCode()).isZero();
     Path script = Files.write(directory.resolve("kv.bash"), run.bytes());
     int last = line.split(" ").length - 1;
-    assertThat(bash(BASH.formatted(script, line, last)).split("\\s+")).contains(completed);
+    // Prints the completions for the last word, using the function that picocli's script defines.
+    String complete =
+        "source %s; COMP_WORDS=(%s); COMP_CWORD=%d; _complete_kv; echo ${COMPREPLY[@]}"
+            .formatted(script, line, last);
+    assertThat(bash(complete).split("\\s+")).contains(completed);
   }
 
   @Test

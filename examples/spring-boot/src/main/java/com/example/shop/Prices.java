@@ -15,7 +15,7 @@ class Prices {
 
   @Cacheable(cacheNames = "prices", sync = true)
   public int of(String product) {
-    long unused = kv.increment("asked/" + product, 1);
+    long _ = kv.increment("asked/" + product, 1);
     return 10 * product.length();
   }
 }

@@ -160,6 +160,7 @@ final class Supervisor implements AutoCloseable {
    *
    * @throws InterruptedException if the supervisor was closed
    */
+  @SuppressWarnings("InterruptedInCatchBlock") // An interrupt would abort the hand-over.
   private MemberFailure runServer() throws InterruptedException {
     FirstFailure failure = new FirstFailure();
     KvServer server;
@@ -179,7 +180,7 @@ final class Supervisor implements AutoCloseable {
       awaitFailure(failure);
     } catch (InterruptedException e) {
       become(State.STOPPED, "closing");
-      boolean unusedInterrupt = Thread.interrupted();
+      boolean _ = Thread.interrupted();
       var _ = server.transferLeadership();
       stop(server::close);
       throw e;

@@ -109,21 +109,15 @@ final class ScriptValues {
    */
   static Reply reply(Object value, Lua lua, int depth) {
     lua.take(1);
-    switch (value) {
+    return switch (value) {
       case String string -> {
         lua.takeForBytes(string.length());
-        return Reply.bytes(bytes(string));
+        yield Reply.bytes(bytes(string));
       }
-      case Double number -> {
-        return Reply.number(LuaNumbers.toLong(number));
-      }
-      case LuaTable table -> {
-        return tableReply(table, lua, depth);
-      }
-      default -> {
-        return value.equals(true) ? Reply.ONE : Reply.NIL;
-      }
-    }
+      case Double number -> Reply.number(LuaNumbers.toLong(number));
+      case LuaTable table -> tableReply(table, lua, depth);
+      default -> value.equals(true) ? Reply.ONE : Reply.NIL;
+    };
   }
 
   private static Reply tableReply(LuaTable table, Lua lua, int depth) {

@@ -290,7 +290,6 @@ class ScriptCommandsTest extends RedisPort {
 
   @Test
   void deepNestingFailsAtFixedLimitsAndNeverOverflowsTheStack() {
-    String recursion = "local function g(x) return x end local function f() %s end f()";
     try (Jedis redis = connect(server)) {
       assertThat(redis.eval("return " + "(".repeat(198) + 1 + ")".repeat(198))).isEqualTo(1L);
       assertThat(
@@ -310,7 +309,9 @@ class ScriptCommandsTest extends RedisPort {
               "g(".repeat(150) + "f()" + ")".repeat(150),
               "g" + "{".repeat(150) + "f()" + "}".repeat(150),
               "for i = 1, 2 do ".repeat(150) + "f() " + "end ".repeat(150))) {
-        assertThatThrownBy(() -> redis.eval(recursion.formatted(body)))
+        assertThatThrownBy(() ->
+                redis.eval(
+                    "local function g(x) return x end local function f() " + body + " end f()"))
             .hasMessageContaining("more than 10000 nested blocks and expressions");
       }
     }

@@ -51,6 +51,7 @@ final class SessionOrder {
   }
 
   /** Deletes an id, and the ids to which saves in progress move its session. */
+  @SuppressWarnings("ReferenceEquality") // Each call has its own future.
   Mono<Void> delete(String id, Function<String, Mono<Void>> delete) {
     CompletableFuture<Void> ended = new CompletableFuture<>();
     List<CompletableFuture<Void>> earlier = new ArrayList<>();

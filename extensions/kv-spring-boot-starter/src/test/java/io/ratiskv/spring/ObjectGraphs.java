@@ -229,32 +229,17 @@ final class ObjectGraphs {
   }
 
   private static @Nullable Collection<?> partsOf(@Nullable Object object) {
-    switch (object) {
-      case Bean bean -> {
-        return bean.content();
-      }
-      case ItemV2 item -> {
-        return List.of(item.unit(), item.part(), item.added());
-      }
-      case Map<?, ?> map -> {
-        return new TreeMap<Object, Object>(map)
-            .entrySet().stream().flatMap(it -> Stream.of(it.getKey(), it.getValue())).toList();
-      }
-      case Object[] array -> {
-        return Arrays.asList(array);
-      }
-      case long[] array -> {
-        return Arrays.stream(array).boxed().toList();
-      }
-      case HashSet<?> set -> {
-        return set.stream().sorted().toList();
-      }
-      case Collection<?> collection -> {
-        return collection;
-      }
-      case null, default -> {
-        return null;
-      }
-    }
+    return switch (object) {
+      case Bean bean -> bean.content();
+      case ItemV2 item -> List.of(item.unit(), item.part(), item.added());
+      case Map<?, ?> map ->
+          new TreeMap<Object, Object>(map)
+              .entrySet().stream().flatMap(it -> Stream.of(it.getKey(), it.getValue())).toList();
+      case Object[] array -> Arrays.asList(array);
+      case long[] array -> Arrays.stream(array).boxed().toList();
+      case HashSet<?> set -> set.stream().sorted().toList();
+      case Collection<?> collection -> collection;
+      case null, default -> null;
+    };
   }
 }

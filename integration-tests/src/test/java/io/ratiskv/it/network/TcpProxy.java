@@ -128,7 +128,7 @@ public final class TcpProxy implements AutoCloseable {
         from.setTcpNoDelay(true);
         BlockingQueue<Chunk> wire = new ArrayBlockingQueue<>(256);
         run(() -> read(from, wire));
-        run(() -> write(wire, from == client ? server : client));
+        run(() -> write(wire, from.equals(client) ? server : client));
       }
     }
 

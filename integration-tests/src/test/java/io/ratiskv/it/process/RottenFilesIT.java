@@ -52,12 +52,12 @@ class RottenFilesIT {
 
   /** Corrupts a data directory. */
   @FunctionalInterface
-  private interface Edit {
+  interface Edit {
     void apply(Path data, Random random) throws IOException;
   }
 
   /** The server's expected reaction to a corrupt file. */
-  private enum End {
+  enum End {
     STARTS,
     /**
      * It starts without entries that it had acknowledged. The current leader doesn't resend those,
@@ -68,7 +68,7 @@ class RottenFilesIT {
   }
 
   /** One kind of corruption. {@code file} is the file that the startup error must name. */
-  private record Damage(String what, End end, String file, Edit edit) {
+  record Damage(String what, End end, String file, Edit edit) {
     @Override
     public String toString() {
       return what;

@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -284,7 +285,7 @@ public final class FirstStart {
       }
       incarnations.put(peer.id(), reply.getIncarnation());
     }
-    return missing;
+    return Collections.unmodifiableMap(missing);
   }
 
   private void check(Member peer, BootstrapState reply) throws IOException {

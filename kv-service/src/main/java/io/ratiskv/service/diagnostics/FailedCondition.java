@@ -10,6 +10,7 @@ import io.ratiskv.statemachine.core.Reply;
 import io.ratiskv.statemachine.core.decode.MalformedException;
 import io.ratiskv.statemachine.core.decode.OperationDecoder;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
@@ -36,7 +37,7 @@ public record FailedCondition(Transaction transaction, Condition condition) {
           failed.add(new FailedCondition(transaction, transaction.getWhen(each.getFailed())));
         }
       }
-      return failed;
+      return Collections.unmodifiableList(failed);
     } catch (InvalidProtocolBufferException | MalformedException e) {
       throw new IllegalStateException("bug: an applied batch cannot be decoded", e);
     }

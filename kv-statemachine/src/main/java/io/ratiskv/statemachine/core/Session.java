@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *     {@link Limits#SESSION_FENCE_WINDOW}
  * @param lastIndex the index of the last log entry that used the session
  * @param past the outcomes of the writes, including those whose replies were dropped; null below
- *     {@link io.ratiskv.protocol.FeatureLevel#PAST_WRITES}
+ *     {@link io.ratiskv.statemachine.core.decode.ReplayRules#PAST_WRITES}
  */
 public record Session(
     long id,

@@ -71,7 +71,7 @@ public final class SessionTable {
 
   /**
    * Starts tracking write outcomes. Called once the cluster has reached {@link
-   * io.ratiskv.protocol.FeatureLevel#PAST_WRITES}.
+   * io.ratiskv.statemachine.core.decode.ReplayRules#PAST_WRITES}.
    */
   void remember() {
     remembers = true;

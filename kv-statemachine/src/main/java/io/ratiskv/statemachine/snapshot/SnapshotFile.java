@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -50,7 +51,7 @@ public record SnapshotFile(Path file, long term, long index) {
         Comparator.comparingLong(SnapshotFile::term)
             .thenComparingLong(SnapshotFile::index)
             .reversed());
-    return found;
+    return Collections.unmodifiableList(found);
   }
 
   /**

@@ -16,6 +16,7 @@ import static io.ratiskv.statemachine.core.Transactions.versionIsNot;
 import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
@@ -48,7 +49,7 @@ public final class RandomOperations {
     for (int i = random.nextInt(3); i >= 0; i--) {
       writes.add(oneIn(5) ? transaction(false) : oneIn(6) ? onLease() : write());
     }
-    return writes;
+    return Collections.unmodifiableList(writes);
   }
 
   private Operation write() {

@@ -3,6 +3,7 @@ package io.ratiskv.statemachine.core;
 import io.ratiskv.protocol.v1.Command;
 import io.ratiskv.statemachine.core.SimCoverage.Event;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 
@@ -148,7 +149,7 @@ final class SimClient {
     for (int i = 1 + run.below(MAX_WRITES); i > 0; i--) {
       writes.add(history.make(id, sessions));
     }
-    return writes;
+    return Collections.unmodifiableList(writes);
   }
 
   private void send(SimBatch batch) {

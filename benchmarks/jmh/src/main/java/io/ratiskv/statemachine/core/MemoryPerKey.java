@@ -37,8 +37,12 @@ public final class MemoryPerKey {
       for (int key = 0; key < keys; key++) {
         store.replace(Sample.key(key), null);
       }
-      long deleted = (used() - before) / keys;
-      Reference.reachabilityFence(store);
+      long deleted;
+      try {
+        deleted = (used() - before) / keys;
+      } finally {
+        Reference.reachabilityFence(store);
+      }
       System.out.printf(
           Locale.ROOT,
           "| %,d | %d | %d | %d | %d | %d more | %d |%n",

@@ -33,7 +33,7 @@ public final class WriteCommands {
   private WriteCommands() {}
 
   /** The options that make a write conditional. */
-  private static final class Conditions {
+  static final class Conditions {
     @Option(
         names = "--if-version",
         paramLabel = "VERSION",
@@ -57,7 +57,7 @@ public final class WriteCommands {
   }
 
   /** The options and output shared by {@code put} and {@code append}. */
-  private abstract static class ValueCommand extends DataCommand {
+  abstract static class ValueCommand extends DataCommand {
     @Mixin final Conditions conditions = new Conditions();
 
     @Option(

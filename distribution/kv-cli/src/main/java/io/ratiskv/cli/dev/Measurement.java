@@ -188,6 +188,7 @@ final class Measurement {
     return lines;
   }
 
+  @SuppressWarnings("AnnotateFormatMethod") // Error Prone's annotations are not a dependency.
   private static String format(String format, Object... values) {
     return String.format(Locale.ROOT, format, values);
   }

@@ -3,6 +3,7 @@ package io.ratiskv.redis.lua;
 import static io.ratiskv.redis.lua.Lua.NIL;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -84,7 +85,7 @@ final class BaseLibrary {
     try {
       List<Object> results = new ArrayList<>(lua.call(function, in.from(2)));
       results.add(0, true);
-      return results;
+      return Collections.unmodifiableList(results);
     } catch (LuaError e) {
       if (e.isFatal()) {
         throw e;

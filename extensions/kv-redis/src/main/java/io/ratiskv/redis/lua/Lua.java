@@ -12,8 +12,13 @@ import org.jspecify.annotations.Nullable;
  * before memory is allocated, so they also bound the memory. A time limit bounds all other work.
  */
 public final class Lua {
+  /** The type of {@link #NIL}. */
+  public enum Nil {
+    NIL
+  }
+
   /** Lua's {@code nil}. */
-  public static final Object NIL = new Object();
+  public static final Nil NIL = Nil.NIL;
 
   /**
    * The thread stack size needed for scripts at the nesting limits. Catching a stack overflow is
@@ -177,22 +182,12 @@ public final class Lua {
   }
 
   static String type(Object value) {
-    switch (value) {
-      case Double _ -> {
-        return "number";
-      }
-      case String _ -> {
-        return "string";
-      }
-      case Boolean _ -> {
-        return "boolean";
-      }
-      case LuaTable _ -> {
-        return "table";
-      }
-      default -> {
-        return value == NIL ? "nil" : "function";
-      }
-    }
+    return switch (value) {
+      case Double _ -> "number";
+      case String _ -> "string";
+      case Boolean _ -> "boolean";
+      case LuaTable _ -> "table";
+      default -> value == NIL ? "nil" : "function";
+    };
   }
 }

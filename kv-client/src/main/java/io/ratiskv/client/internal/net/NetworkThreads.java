@@ -160,7 +160,7 @@ public final class NetworkThreads {
                 recover(owner, created.get(0));
               }
             });
-    var _ =
+    NioEventLoopGroup _ =
         new NioEventLoopGroup(1, factory) {
           @Override
           protected EventLoop newChild(Executor executor, Object... args) throws Exception {

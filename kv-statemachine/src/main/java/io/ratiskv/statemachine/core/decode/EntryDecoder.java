@@ -11,6 +11,7 @@ import io.ratiskv.protocol.v1.OperationRefusal;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -174,7 +175,7 @@ public final class EntryDecoder {
         throw new MalformedException("a rejected operation has an unknown error code");
       }
     }
-    return refused;
+    return Collections.unmodifiableMap(refused);
   }
 
   /** Checks the length of a nonce in bytes. */

@@ -151,6 +151,7 @@ public class Value extends RadixTree.Branch {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality") // Only the same array needs no copy.
   protected Value moved(byte[] keyEnd, int generation) {
     return keyEnd == shared ? this : create(version, keyEnd, last, chunks, expiry());
   }
