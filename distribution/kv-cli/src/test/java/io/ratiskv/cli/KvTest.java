@@ -240,6 +240,7 @@ class KvTest {
 
   @ParameterizedTest
   @CsvSource(
+      quoteCharacter = '`',
       delimiter = '|',
       value = {
         "put k v --if-version -1 | version must be at least 0, got -1",

@@ -368,7 +368,8 @@ class RunningBackupTest {
   @Test
   void nothingIsClaimedWhileTheDirectoryIsUnreadable() throws Exception {
     Path moved = Files.move(backup.directory, folder.resolve("moved"));
-    Files.createFile(backup.directory);
+    // A link to itself fails with an I/O error, even for root.
+    Files.createSymbolicLink(backup.directory, backup.directory);
     cluster.write(20);
     backup.run(15);
     assertThat(backup.request.getRestorable()).isFalse();

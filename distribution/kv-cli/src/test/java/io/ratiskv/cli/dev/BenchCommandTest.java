@@ -35,7 +35,7 @@ class BenchCommandTest {
         "--start --watch-history 1KiB | watch-history must be at least 4MiB, got 1024 bytes",
         "--start --disk-cache 1KiB | disk-cache must be at least 1MiB, got 1024 bytes",
         "--start --max-data 0 | max-data must be at least 1, got 0",
-        "--time 0s | '0s' is not a positive duration",
+        "--time 0s | '''0s'' is not a positive duration'",
         "--endpoints nowhere | --endpoints"
       })
   void benchRejectsInvalidOptions(String options, String message) {
