@@ -2,6 +2,7 @@ package io.ratiskv.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.Console;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.WindowsArguments;
 import java.io.FileDescriptor;
@@ -18,10 +19,10 @@ public final class WindowsMain {
    *
    * @param count the number of arguments in separate variables; nothing if {@code kv.cmd} calls
    */
-  @SuppressWarnings("SystemConsoleNull") // The launchers choose the console that can be null.
   public static void main(String[] count) {
     // A batch file cannot detect terminals. Java can, if both input and output are one.
-    if (System.console() != null) {
+    Console console = System.console();
+    if (console != null && console.isTerminal()) {
       for (String stream : List.of("in", "out", "err")) {
         System.setProperty("kv.terminal." + stream, "true");
       }
