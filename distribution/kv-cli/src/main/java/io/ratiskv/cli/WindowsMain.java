@@ -2,9 +2,9 @@ package io.ratiskv.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.io.Console;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.WindowsArguments;
+import java.io.Console;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintStream;
