@@ -15,7 +15,9 @@ build_image() {
   cp -ax /tools/debian/. "$(buildah mount "$base")"
   buildah config --env PATH=/usr/local/bin:/usr/bin "$base"
   buildah commit --quiet --rm "$base" base
-  buildah build --pull-never --from localhost/base -f distribution/kv-dist/Containerfile -t ratis-kv /repository
+  # By default, Buildah asks for more open files and processes than the container may have.
+  buildah build --pull-never --ulimit "nofile=$(ulimit -Hn)" --ulimit "nproc=$(ulimit -Hu)" --from localhost/base \
+    -f distribution/kv-dist/Containerfile -t ratis-kv /repository
   buildah inspect --type image ratis-kv | jq .OCIv1.config > image.json
   mount --mkdir --bind "$(buildah mount "$(buildah from --pull-never localhost/ratis-kv)")" image
   cp -a image/opt/. /opt
