@@ -50,15 +50,14 @@ interface Load {
       long calls,
       CompletableFuture<Long> total) {
     if (continues.getAsBoolean()) {
-      var unused =
+      var _ =
           call.get()
               .thenRun(() -> repeat(call, continues, calls + 1, total))
-              .whenComplete(
-                  (result, failure) -> {
-                    if (failure != null) {
-                      total.completeExceptionally(failure);
-                    }
-                  });
+              .whenComplete((result, failure) -> {
+                if (failure != null) {
+                  total.completeExceptionally(failure);
+                }
+              });
     } else {
       total.complete(calls);
     }

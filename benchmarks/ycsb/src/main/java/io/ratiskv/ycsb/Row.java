@@ -20,11 +20,10 @@ import site.ycsb.ByteIterator;
 record Row(String key, byte[] value) {
   static Row encode(String key, Map<String, ByteIterator> fields) {
     List<byte[]> parts = new ArrayList<>();
-    fields.forEach(
-        (name, content) -> {
-          parts.add(name.getBytes(UTF_8));
-          parts.add(content.toArray());
-        });
+    fields.forEach((name, content) -> {
+      parts.add(name.getBytes(UTF_8));
+      parts.add(content.toArray());
+    });
     int size = parts.stream().mapToInt(part -> Integer.BYTES + part.length).sum();
     ByteBuffer out = ByteBuffer.allocate(Integer.BYTES + size).position(Integer.BYTES);
     parts.forEach(part -> out.putInt(part.length).put(part));

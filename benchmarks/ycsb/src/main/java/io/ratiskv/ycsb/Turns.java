@@ -44,7 +44,7 @@ final class Turns {
       System.err.printf("warm-up round %d of %d%n", round + 1, warmUp);
       for (Line line : lines) {
         for (Cell cell : line.cells()) {
-          var unused = rate(cell.load());
+          var _ = rate(cell.load());
         }
       }
     }

@@ -19,6 +19,7 @@ public final class WindowsMain {
    *
    * @param count the number of arguments in separate variables; nothing if {@code kv.cmd} calls
    */
+  @SuppressWarnings("SystemConsoleNull") // Java 25 returns null if there is no terminal.
   public static void main(String[] count) {
     // A batch file cannot detect terminals. Java can, if both input and output are one.
     Console console = System.console();
