@@ -123,7 +123,10 @@ public interface Codec<T> {
     return asText(Integer.class, Integer::valueOf);
   }
 
-  /** Returns the codec for floating-point numbers as the text of {@link Double#toString}. */
+  /**
+   * Returns the codec for floating-point numbers as the text of {@link Double#toString}. For keys,
+   * prefer {@link #ordered}, whose encoding does not depend on the version of Java.
+   */
   static Codec<Double> doubles() {
     return asText(Double.class, Double::valueOf);
   }

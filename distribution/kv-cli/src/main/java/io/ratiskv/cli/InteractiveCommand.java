@@ -100,7 +100,12 @@ final class InteractiveCommand extends DataCommand {
 
   private int readTerminal(Shell inner) throws IOException {
     try (Terminal terminal =
-        TerminalBuilder.builder().system(true).jni(Windows.IS_CURRENT).build()) {
+        TerminalBuilder.builder()
+            .system(true)
+            .jni(Windows.IS_CURRENT)
+            // Otherwise JLine queries the terminal, and discards what the user has already typed.
+            .graphemeCluster(false)
+            .build()) {
       LineReader reader =
           LineReaderBuilder.builder()
               .terminal(terminal)

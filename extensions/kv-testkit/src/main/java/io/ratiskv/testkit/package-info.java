@@ -1,6 +1,6 @@
 /**
  * A real cluster in the JVM of a test: {@link io.ratiskv.testkit.TestCluster}, and {@link
- * io.ratiskv.testkit.KvClusterExtension} for JUnit 5.
+ * io.ratiskv.testkit.KvClusterExtension} for JUnit 5.10 or newer.
  */
 @NullMarked
 package io.ratiskv.testkit;
