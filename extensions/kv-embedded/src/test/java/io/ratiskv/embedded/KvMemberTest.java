@@ -212,6 +212,10 @@ class KvMemberTest {
     KvMember third =
         start(KvMember.builder("n3", members, directory.resolve("n3")).onFailure(failures::add));
     third.client().put("k", "v");
+    // The write needs only a quorum, and the port of a member that is still starting can be closed.
+    for (KvMember member : running) {
+      assertThat(member.awaitRunning(TIMEOUT)).isTrue();
+    }
     try (KvAdmin admin = KvAdmin.withTimeout(TIMEOUT)) {
       String leader =
           KvMember.endpoints(members).stream()
