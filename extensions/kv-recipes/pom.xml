@@ -18,7 +18,7 @@
 
   <properties>
     <module.name>io.ratiskv.recipes</module.name>
-    <!-- With fewer CPUs the JDK bypasses the common pool, which would hide a dependency on it. -->
+    <!-- Gives the common pool several threads, as on most machines. -->
     <test.module.flags>-XX:ActiveProcessorCount=4</test.module.flags>
   </properties>
 

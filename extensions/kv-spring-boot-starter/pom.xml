@@ -24,7 +24,7 @@
     <logback.version>1.5.34</logback.version>
     <micrometer.version>1.15.12</micrometer.version>
     <prometheus.version>1.3.10</prometheus.version>
-    <!-- With fewer CPUs the JDK bypasses the common pool, which would hide a dependency on it. -->
+    <!-- Gives the common pool several threads, as on most machines. -->
     <test.module.flags>-XX:ActiveProcessorCount=4</test.module.flags>
   </properties>
 

@@ -85,16 +85,18 @@ class ReadAtTest {
     CountDownLatch reading = new CountDownLatch(1);
     CountDownLatch enough = new CountDownLatch(1);
     CompletableFuture<Boolean> read =
-        CompletableFuture.supplyAsync(() ->
-            machine
-                .applied()
-                .readAt(
-                    1,
-                    state -> {
-                      reading.countDown();
-                      await(enough);
-                      assertThat(state.sessions()).isEqualTo(1);
-                    }));
+        CompletableFuture.supplyAsync(
+            () ->
+                machine
+                    .applied()
+                    .readAt(
+                        1,
+                        state -> {
+                          reading.countDown();
+                          await(enough);
+                          assertThat(state.sessions()).isEqualTo(1);
+                        }),
+            Thread.ofPlatform()::start);
     await(reading);
     Thread applying = new Thread(() -> apply(2), "applying");
     applying.start();
@@ -118,7 +120,8 @@ class ReadAtTest {
             .applied()
             .tryBetweenEntries(() -> {
               results.add(machine.applied().readAt(1, state -> {}));
-              results.add(CompletableFuture.supplyAsync(attempt).join());
+              results.add(
+                  CompletableFuture.supplyAsync(attempt, Thread.ofPlatform()::start).join());
             });
 
     assertThat(hasRun).isTrue();

@@ -56,7 +56,8 @@ class HttpTest {
 
   @Test
   void serversReportTheirStateOverHttpFromStartupToQuorumLoss() throws Exception {
-    CompletableFuture<KvServer> first = CompletableFuture.supplyAsync(() -> start(0));
+    CompletableFuture<KvServer> first =
+        CompletableFuture.supplyAsync(() -> start(0), Thread.ofPlatform()::start);
     await().atMost(TIMEOUT).until(() -> status(0, "/livez") == 200);
     assertThat(get(0, "/readyz").statusCode()).as("waits for the others").isEqualTo(503);
     await()
@@ -64,7 +65,8 @@ class HttpTest {
         .until(() -> get(0, "/readyz").body().contains("waits for n1 (Connection refused"));
     assertThat(get(0, "/metrics").statusCode()).isEqualTo(503);
 
-    CompletableFuture<KvServer> second = CompletableFuture.supplyAsync(() -> start(1));
+    CompletableFuture<KvServer> second =
+        CompletableFuture.supplyAsync(() -> start(1), Thread.ofPlatform()::start);
     servers.add(start(2));
     servers.add(first.get());
     servers.add(second.get());

@@ -302,7 +302,8 @@ class ImportExportTest {
     client.put("a", "old");
     try (Lease lease = client.lease(Duration.ofMinutes(1))) {
       for (int i = 0; i < 10; i++) {
-        CompletableFuture<Run> run = CompletableFuture.supplyAsync(() -> importText("a,1"));
+        CompletableFuture<Run> run =
+            CompletableFuture.supplyAsync(() -> importText("a,1"), Thread.ofPlatform()::start);
         while (!run.isDone()) {
           client.put("a", "held", lease);
           assertThat(client.get("a").valueAsString()).isEqualTo("held");

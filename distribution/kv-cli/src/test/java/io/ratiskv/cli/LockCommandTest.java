@@ -132,8 +132,11 @@ class LockCommandTest {
   @Test
   void allProcessesAreTerminatedWhenTheLockCannotBeRenewed(TestCluster cluster) throws Exception {
     CompletableFuture<Run> running =
-        CompletableFuture.supplyAsync(() ->
-            Run.kv(environment(cluster), new byte[0], lock("8s", CHILDREN + STUBBORN + FOREVER)));
+        CompletableFuture.supplyAsync(
+            () ->
+                Run.kv(
+                    environment(cluster), new byte[0], lock("8s", CHILDREN + STUBBORN + FOREVER)),
+            Thread.ofPlatform()::start);
     awaitFile("started");
     cluster.kill("n1");
     cluster.kill("n2");
@@ -151,7 +154,8 @@ class LockCommandTest {
     arguments.add(1, "--timeout=5s");
     CompletableFuture<Run> running =
         CompletableFuture.supplyAsync(
-            () -> Run.kv(environment(cluster), new byte[0], arguments.toArray(String[]::new)));
+            () -> Run.kv(environment(cluster), new byte[0], arguments.toArray(String[]::new)),
+            Thread.ofPlatform()::start);
     awaitFile("started");
     cluster.kill("n1");
     cluster.kill("n2");

@@ -30,8 +30,7 @@ final class MemberThreads {
   static {
     // CompletableFuture starts its delay thread on first use and never stops it. If a member's
     // thread started it, it would retain the application's class loader, so start it from the
-    // common pool. Name that pool explicitly: on two cores, the default executor creates new
-    // threads.
+    // common pool.
     CompletableFuture<Void> start = new CompletableFuture<>();
     var _ =
         start.thenRunAsync(() -> {}, CompletableFuture.delayedExecutor(1, TimeUnit.NANOSECONDS));

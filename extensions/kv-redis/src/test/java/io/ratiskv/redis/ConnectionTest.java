@@ -190,13 +190,15 @@ class ConnectionTest {
     try (Socket socket = connect()) {
       byte[] commands = ("GET large\r\n".repeat(gets) + "QUIT\r\n").getBytes(US_ASCII);
       CompletableFuture<Void> sent =
-          CompletableFuture.runAsync(() -> {
-            try {
-              socket.getOutputStream().write(commands);
-            } catch (IOException e) {
-              throw new IllegalStateException(e);
-            }
-          });
+          CompletableFuture.runAsync(
+              () -> {
+                try {
+                  socket.getOutputStream().write(commands);
+                } catch (IOException e) {
+                  throw new IllegalStateException(e);
+                }
+              },
+              Thread.ofPlatform()::start);
       // Wait until the server stops executing commands.
       long[] last = new long[1];
       await()

@@ -51,7 +51,8 @@ class BenchCommandTest {
     String[] words =
         Stream.concat(Stream.of(bench.split(" ")), Stream.of(data.toString()))
             .toArray(String[]::new);
-    CompletableFuture<Run> run = CompletableFuture.supplyAsync(() -> Run.kv(words));
+    CompletableFuture<Run> run =
+        CompletableFuture.supplyAsync(() -> Run.kv(words), Thread.ofPlatform()::start);
 
     await().atMost(Duration.ofMinutes(1)).ignoreExceptions().until(() -> hasDatabase(data));
     assertThat(run.get().exitCode()).as(run.get().err()).isZero();

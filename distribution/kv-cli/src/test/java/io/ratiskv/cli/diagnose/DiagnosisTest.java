@@ -115,7 +115,9 @@ class DiagnosisTest {
       // On a busy machine, a whole sample can pass without a request.
       eventually(() -> {
         counter.put("counted/1", "v");
-        var top = CompletableFuture.supplyAsync(() -> kv("top", "--time", "1s"));
+        var top =
+            CompletableFuture.supplyAsync(
+                () -> kv("top", "--time", "1s"), Thread.ofPlatform()::start);
         while (!top.isDone()) {
           var _ = counter.count(KeyRange.prefix("counted/"));
           viewer.read(view -> view.count(KeyRange.prefix("counted/")));
@@ -159,7 +161,9 @@ class DiagnosisTest {
         KvClient writer = client("writer")) {
       writer.put("hot/price", "secret");
       eventually(() -> {
-        var top = CompletableFuture.supplyAsync(() -> kv("top", "--time", "1s"));
+        var top =
+            CompletableFuture.supplyAsync(
+                () -> kv("top", "--time", "1s"), Thread.ofPlatform()::start);
         while (!top.isDone()) {
           var _ = reader.get("hot/price");
           assertThat(writer.put("hot/price", "new", If.absent()).applied()).isFalse();
@@ -194,7 +198,9 @@ class DiagnosisTest {
       assertThat(kv("leases", "other")).hasLineCount(1);
 
       cluster.snapshotNow();
-      var top = CompletableFuture.supplyAsync(() -> kv("top", "--time", "1s"));
+      var top =
+          CompletableFuture.supplyAsync(
+              () -> kv("top", "--time", "1s"), Thread.ofPlatform()::start);
       try (KvAdmin admin = KvAdmin.withTimeout(TIMEOUT)) {
         admin.transferLeadership(follower(), admin.status(follower()).server());
       }

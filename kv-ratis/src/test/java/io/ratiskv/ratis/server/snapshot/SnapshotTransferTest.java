@@ -84,7 +84,8 @@ class SnapshotTransferTest {
   void aSenderThatWaitsForRepliesFailsAsSoonAsTheStreamCloses() {
     CompletableFuture<Void> sender =
         CompletableFuture.runAsync(
-            () -> IntStream.range(0, 100).forEach(i -> call.sendMessage("")));
+            () -> IntStream.range(0, 100).forEach(i -> call.sendMessage("")),
+            Thread.ofPlatform()::start);
     await().until(() -> wire.sent == RaftSettings.SNAPSHOT_WINDOW);
     wire.listener.onMessage("reply");
     await().until(() -> wire.sent == RaftSettings.SNAPSHOT_WINDOW + 1);
@@ -101,7 +102,8 @@ class SnapshotTransferTest {
     InstallSnapshotRequestProto large = chunk(0, ByteString.copyFrom(data), false);
     CompletableFuture<Void> sender =
         CompletableFuture.runAsync(
-            () -> IntStream.range(0, 100).forEach(i -> call.sendMessage(large)));
+            () -> IntStream.range(0, 100).forEach(i -> call.sendMessage(large)),
+            Thread.ofPlatform()::start);
     int fit = RaftSettings.SNAPSHOT_WINDOW_CHUNKS / ChunkRate.MAX_PER_REQUEST;
     await().until(() -> wire.sent == fit);
     wire.listener.onMessage("reply");
