@@ -65,7 +65,7 @@ class ClassArchiveIT {
     finish();
 
     assertThat(run("kv get a; kv dev")).isEqualTo("with archive\nwith archive\n");
-    assertThat(run("ls kv/cache")).isEqualTo("kv-17-client.jsa\nkv-17.jsa\n");
+    assertThat(run("ls kv/cache")).isEqualTo("kv-25-client.jsa\nkv-25.jsa\n");
     assertThat(selfTests()).hasSize(1);
   }
 
@@ -138,7 +138,7 @@ class ClassArchiveIT {
 
     String files = run("(sleep 0.5; touch finish) & kv --create-class-archive; ls kv/cache");
 
-    assertThat(files).isEqualTo("kv-17-client.jsa\nkv-17.jsa\n");
+    assertThat(files).isEqualTo("kv-25-client.jsa\nkv-25.jsa\n");
     assertThat(selfTests()).hasSize(1);
   }
 
