@@ -235,4 +235,22 @@ class DigestTest {
     digest.end(index);
     return digest.latest().digest();
   }
+
+  /** A replica with another digest halts. The expected value is that of release 0.14.0. */
+  @Test
+  void everyKindOfReplyHasTheSameDigestAsInEarlierReleases() {
+    Digest digest = new Digest(new KvState.DigestAt(0, 0));
+    digest.begin(1, new byte[] {1});
+    digest.expired(2);
+    digest.reply(new Reply.Opened(3));
+    digest.reply(new Reply.Applied(4, 5, true, ByteString.copyFromUtf8("result")));
+    digest.reply(new Reply.Closed(6));
+    digest.reply(new Reply.Refused(Code.OUT_OF_ORDER, 7, 8));
+    digest.reply(new Reply.Fenced(9, 10));
+    digest.reply(new Reply.Expired(11, true));
+    digest.reply(new Reply.Configured(new Parameters(12, List.of("n1", "n2"))));
+    digest.end(1);
+
+    assertThat(digest.latest().digest()).isEqualTo(0x0e91d34f7b800d5eL);
+  }
 }
