@@ -17,7 +17,7 @@
 
   <properties>
     <module.name>io.ratiskv.ratis</module.name>
-    <test.forks>2</test.forks>
+    <test.forks>3</test.forks>
     <test.forks.full>3</test.forks.full>
   </properties>
 
