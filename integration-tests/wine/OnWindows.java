@@ -41,11 +41,13 @@ final class OnWindows {
     InputStream scanner = Files.newInputStream(find(data, "raft-meta"));
     try (KvMember member = builder.start()) {
       try (scanner) {
-        // The server has put the vote here, because it could not replace the file.
-        Path reserve = data.resolve("reserve-vote");
-        while (!Files.exists(reserve) || Files.size(reserve) > 1000) {
+        // The vote stays in this file, because the server cannot replace the other one.
+        Path temporary = find(data, "raft-meta").resolveSibling("raft-meta.tmp");
+        while (!Files.exists(temporary)) {
           Thread.sleep(50);
         }
+        // The server must survive the failure, which follows the creation of that file.
+        Thread.sleep(1000);
       }
       return member.client().withTimeout(TIMEOUT).get("key").valueAsString();
     }

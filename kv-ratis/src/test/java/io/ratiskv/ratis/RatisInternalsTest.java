@@ -113,6 +113,11 @@ class RatisInternalsTest {
         server.raftlog.segmented.SegmentedRaftLogCache evictionPolicy:CacheInvalidationPolicy
         server.raftlog.segmented.SegmentedRaftLogCache$LogSegmentList segments:List
         server.raftlog.segmented.LogSegment entryCache:Map startIndex:long endIndex:long
+      VoteFile
+        server.impl.RaftServerImpl state:ServerState
+        server.impl.ServerState raftStorage:MemoizedCheckedSupplier
+        server.storage.RaftStorageImpl metaFile:MetaFile
+        server.storage.RaftStorageImpl$MetaFile ref:AtomicReference
       Votes
         server.impl.RaftServerImpl state:ServerState role:RoleInfo
         server.impl.ServerState grantVote(RaftPeerId) persistMetadata()

@@ -185,19 +185,19 @@ class KvServerTest {
     assertThatCode(() -> start(false)).doesNotThrowAnyException();
   }
 
-  /** In an embedded server, Ratis keeps running after a failure and may corrupt its vote file. */
+  /** In an embedded server, Ratis keeps running after a failure and may empty that file. */
   @Slow
   @Test
-  void aVoteFileCorruptedAfterAFailureIsRestoredForTheNextStart() throws IOException {
+  void aFileOfMembersEmptiedAfterAFailureIsRestoredForTheNextStart() throws IOException {
     KvServer server = KvServer.start(config(false), KvServerTest::fail);
-    Path vote;
+    Path members;
     try (Stream<Path> files = Files.walk(directory)) {
-      vote = files.filter(file -> file.endsWith("raft-meta")).findFirst().orElseThrow();
+      members = files.filter(file -> file.endsWith("raft-meta.conf")).findFirst().orElseThrow();
     }
-    await().atMost(Duration.ofSeconds(60)).until(() -> Files.readString(vote).contains("=n1"));
-    Files.writeString(vote, "");
+    await().atMost(Duration.ofSeconds(60)).until(() -> server.status().now().getReady());
+    Files.writeString(members, "");
     server.kill();
-    assertThat(vote).content().contains("votedFor=n1");
+    assertThat(members).isNotEmptyFile();
     start(false);
   }
 

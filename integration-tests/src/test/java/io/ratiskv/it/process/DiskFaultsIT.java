@@ -144,33 +144,23 @@ class DiskFaultsIT {
     }
   }
 
-  /** After such a failure Ratis leaves the term and vote file empty, which prevents a restart. */
+  /** Ratis itself would replace the file of the term and vote with an empty one. */
   @Test
-  void aServerThatCannotWriteItsVoteKeepsTheLastOne() throws IOException {
+  void aServerThatCannotWriteItsVoteExitsAndKeepsTheLastOne() throws IOException {
     Tool.STRACE.require();
     try (AppendLoad load = AppendLoad.start(4, servers::asyncClient);
         KvClient kv = servers.client().build()) {
       load.awaitMore(200);
       ServerProcess leader = servers.leader();
       ServerProcess voter = servers.follower();
-      // The server exits if the write fails during its own candidacy.
       voter.expectEnd(LOG_FAILED);
       try (FailingDisk disk = FailingDisk.withoutRoomFor(voter, temporary(voter, "raft-meta"))) {
+        String lastVote = Files.readString(file(voter, "raft-meta"));
         leader.kill();
-        // The restored vote lasts only briefly, because each candidacy empties the file again.
-        eventually(
-            "vote is put back",
-            () -> {
-              assertThat(voter.output()).contains("Restored them in term");
-              assertThat(Files.readString(file(voter, "raft-meta")))
-                  .as("%s", disk)
-                  .contains("votedFor=" + voter.id());
-            });
+        assertThat(voter.awaitEnd(NOTICED)).as("exit code, %s", disk).isEqualTo(LOG_FAILED);
+        assertThat(voter.lastOutput()).contains("No space left on device");
+        assertThat(file(voter, "raft-meta")).hasContent(lastVote);
       }
-      eventually(
-          "the last vote is put back, or written",
-          () -> assertThat(Files.readString(file(voter, "raft-meta"))).contains("votedFor="));
-      voter.kill();
       servers.start(voter);
       servers.awaitUp(voter);
       load.awaitMore(100);
@@ -180,9 +170,28 @@ class DiskFaultsIT {
     }
   }
 
-  /**
-   * Ratis leaves this file empty too, and after log compaction it is the only copy of the members.
-   */
+  /** Each server ended while it applied the configuration of its leader on a full disk. */
+  @Test
+  void serversThatEndedBeforeTheyRestoredTheirMembersStartWithThoseInTheLog() throws IOException {
+    try (KvClient kv = servers.client().build()) {
+      kv.put("greeting", "hello");
+      servers.awaitEqualDigests();
+      servers.all().forEach(ServerProcess::kill);
+      for (ServerProcess server : servers.all()) {
+        Files.write(file(server, "raft-meta.conf"), new byte[0]);
+        servers.start(server);
+      }
+      for (ServerProcess server : servers.all()) {
+        servers.awaitUp(server);
+        Path members = file(server, "raft-meta.conf");
+        eventually("the members are stored", () -> assertThat(members).isNotEmptyFile());
+      }
+      assertThat(kv.get("greeting").valueAsString()).isEqualTo("hello");
+    }
+    assertThat(servers.unexpectedEnds()).isEmpty();
+  }
+
+  /** Ratis leaves this file empty, and after log compaction it is the only copy of the members. */
   @Test
   void aServerThatCannotWriteItsRaftConfigurationKeepsTheLastOne() throws IOException {
     Tool.STRACE.require();

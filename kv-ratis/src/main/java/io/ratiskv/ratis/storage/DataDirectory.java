@@ -33,8 +33,7 @@ import org.slf4j.LoggerFactory;
  * identity.properties   which server it belongs to, and how that server became a member
  * lock                  which process has it open
  * init                  until the server is a member; see InitPermission
- * reserve-vote          disk space for a vote that doesn't fit on a full disk; see RaftMetaGuard
- * reserve-members
+ * reserve-members       space to restore the members on a full disk; see RaftMetaGuard
  * replaced, split       why the server must not start with this data; see Block
  * raft/                 Ratis's raft.server.storage.dir
  * damaged-ID/           the former data of a server that has rejoined

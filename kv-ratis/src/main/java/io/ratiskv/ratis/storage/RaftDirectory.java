@@ -168,6 +168,7 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
    */
   void prepare(Peer self, List<Peer> members, boolean imports) throws IOException {
     InterruptedInstall.recover(snapshots());
+    dropEmptiedMembers();
     SupersededLog superseded = supersededLog(Files.exists(checkedMarker()));
     if (!superseded.isEmpty()) {
       checkWith(RaftLog.read(superseded.kept(), this::committed, null));
@@ -188,6 +189,26 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
       DurableFiles.write(checkedMarker(), out -> {});
     }
     SoleMember.move(this, self);
+  }
+
+  /**
+   * Deletes the file of members if it is empty, and the log has a configuration after the snapshot.
+   * A server leaves that state if it ends on a full disk before {@link RaftMetaGuard} has restored
+   * the file. Ratis reads the members from the log, and writes the file when it applies the entry.
+   */
+  private void dropEmptiedMembers() throws IOException {
+    if (Files.exists(membersFile())
+        && Files.size(membersFile()) == 0
+        && logHasMembersAfter(snapshotIndex())) {
+      Files.delete(membersFile());
+    }
+  }
+
+  private boolean logHasMembersAfter(long index) throws IOException {
+    AtomicBoolean isInLog = new AtomicBoolean();
+    readLog(entry ->
+        isInLog.compareAndSet(false, entry.hasConfigurationEntry() && entry.getIndex() > index));
+    return isInLog.get();
   }
 
   private void checkWith(RaftLog log) throws IOException {
@@ -217,9 +238,7 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     if (owner.status() != Incarnation.Status.INITIAL || members().hasConfigurationEntry()) {
       return;
     }
-    AtomicBoolean isInLog = new AtomicBoolean();
-    readLog(entry -> isInLog.compareAndSet(false, entry.hasConfigurationEntry()));
-    if (!isInLog.get()) {
+    if (!logHasMembersAfter(-1)) {
       throw DataDirectoryException.lost(
           membersFile(), "the members, which the log does not have", "no such file");
     }

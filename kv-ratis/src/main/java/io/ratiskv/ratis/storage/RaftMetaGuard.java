@@ -11,8 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.util.List;
-import java.util.function.LongSupplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
@@ -21,29 +19,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Restores {@code raft-meta} and {@code raft-meta.conf} when Ratis 3.3.0 has emptied them: a few
- * times a second, after each membership change, and before the server stops. When the disk is full,
- * Ratis's {@code AtomicFileOutputStream} still renames the incomplete temporary file. No server can
- * start without its term and vote, and no other file may have the members.
+ * Keeps {@code raft-meta} and {@code raft-meta.conf} usable on a full disk, where Ratis 3.3.0's
+ * {@code AtomicFileOutputStream} renames its incomplete temporary file over them.
  *
- * <p>Stopping the server before the disk is full would not be enough: another process can fill the
- * disk between two checks. And when the leader halts on a full disk, the other servers write a vote
- * at that moment, often with full disks of their own.
+ * <p>{@link VoteFile} replaces Ratis's writer of the first file. The writer of the second cannot be
+ * replaced, and no other file may have the members. So this class restores that file after each
+ * write, a few times a second, and before the server stops.
  *
- * <p>So the space for both files is reserved in advance, in {@code reserve-vote} and {@code
+ * <p>Another process can fill the disk at any time, so the space is reserved in advance, in {@code
  * reserve-members}. The new content overwrites the reserve in place, which takes no space unless
  * the file system copies on write; then the reserve is renamed.
- *
- * <p>The restored vote is for the server itself, in its current term. The server may already have
- * voted for a peer in that term, so it must not vote for a third server. The vote gives it no
- * advantage: after a restart it is a candidate only in later terms.
  *
  * <p>Thread-safe.
  */
 public final class RaftMetaGuard implements Fatal {
   private static final Logger LOG = LoggerFactory.getLogger(RaftMetaGuard.class);
 
-  /** The size of each reserve file, which exceeds that of either metadata file. */
+  /** The size of the reserve, which exceeds that of the file of members. */
   static final int RESERVED_BYTES = 16 << 10;
 
   /** How long a failing server waits for the files to be restored, because its disk may hang. */
@@ -51,8 +43,7 @@ public final class RaftMetaGuard implements Fatal {
 
   private final RaftDirectory raft;
   private final String server;
-  private final Path voteReserve;
-  private final Path membersReserve;
+  private final Path reserve;
   private final Runnable disconnect;
   private final Fatal fatal;
 
@@ -60,7 +51,7 @@ public final class RaftMetaGuard implements Fatal {
   private LogEntryProto members;
 
   /** Null until {@link #start}. */
-  private volatile RaftServer.@Nullable Division division;
+  private volatile @Nullable VoteFile votes;
 
   private volatile boolean failing;
 
@@ -76,8 +67,7 @@ public final class RaftMetaGuard implements Fatal {
       throws IOException {
     this.raft = directory.raftDirectory();
     this.server = directory.incarnation().server().server();
-    this.voteReserve = directory.root().resolve("reserve-vote");
-    this.membersReserve = directory.root().resolve("reserve-members");
+    this.reserve = directory.root().resolve("reserve-members");
     this.disconnect = disconnect;
     this.fatal = fatal;
     this.members = raft.members();
@@ -90,7 +80,7 @@ public final class RaftMetaGuard implements Fatal {
    */
   public void reserve() throws IOException {
     try {
-      keepReserves();
+      keepReserve();
     } catch (IOException e) {
       IOException failure =
           new IOException("cannot reserve space in the data directory: " + e.getMessage(), e);
@@ -99,16 +89,14 @@ public final class RaftMetaGuard implements Fatal {
     }
   }
 
-  private synchronized void keepReserves() throws IOException {
-    for (Path reserve : List.of(voteReserve, membersReserve)) {
-      if (!Files.exists(reserve) || Files.size(reserve) != RESERVED_BYTES) {
-        overwrite(reserve, new byte[RESERVED_BYTES]);
-        DurableFiles.forceParent(reserve);
-      }
+  private synchronized void keepReserve() throws IOException {
+    if (!Files.exists(reserve) || Files.size(reserve) != RESERVED_BYTES) {
+      overwriteReserve(new byte[RESERVED_BYTES]);
+      DurableFiles.forceParent(reserve);
     }
   }
 
-  private static void overwrite(Path reserve, byte[] content) throws IOException {
+  private void overwriteReserve(byte[] content) throws IOException {
     if (content.length > RESERVED_BYTES) {
       throw new IOException(
           reserve + ": only " + RESERVED_BYTES + " bytes are reserved, not " + content.length);
@@ -121,16 +109,9 @@ public final class RaftMetaGuard implements Fatal {
     }
   }
 
-  /** Atomically and durably replaces a file with its reserve. */
-  private static void replace(Path file, Path reserve) throws IOException {
-    Files.move(reserve, file, StandardCopyOption.ATOMIC_MOVE);
-    DurableFiles.forceParent(file);
-    DurableFiles.forceParent(reserve);
-  }
-
-  /** Starts watching; to be called before the server is started. */
-  public void start(RaftServer started, RaftGroupId group) throws IOException {
-    division = started.getDivision(group);
+  /** Takes over the vote file; to be called before the server is started. */
+  public void start(RaftServer ratis, RaftGroupId group) throws IOException {
+    votes = VoteFile.attach(ratis.getDivision(group), raft.voteFile(), this);
   }
 
   /**
@@ -143,7 +124,7 @@ public final class RaftMetaGuard implements Fatal {
       members = entry;
     }
     try {
-      var _ = restoreMembers();
+      restoreMembers();
     } catch (IOException e) {
       warn(e);
     }
@@ -166,32 +147,11 @@ public final class RaftMetaGuard implements Fatal {
     }
   }
 
-  /**
-   * Restores the files if necessary. Takes the division's lock, under which Ratis writes terms and
-   * votes.
-   *
-   * <p>Halts a candidate that could not write its vote: Ratis 3.3.0 abandons the election and never
-   * starts another. If all servers' disks were full, no leader would be elected after space is
-   * freed.
-   */
+  /** Restores the files and the reserve if necessary. */
   public void check() {
-    RaftServer.Division watched = division;
-    if (watched == null) {
-      return;
-    }
     try {
-      // No term is below 0, so "outdated" here can only mean that the vote file is corrupt.
-      if (watched.getInfo().isCandidate() && isVoteOutdated(0)) {
-        String message = "cannot write the vote; the disk may be full";
-        halt(Reason.LOG_FAILED, message, new IOException(message));
-        return;
-      }
-      if (isOutdated(watched.getInfo().getCurrentTerm())) {
-        synchronized (watched) {
-          restore(watched.getInfo()::getCurrentTerm);
-        }
-      }
-      keepReserves();
+      restore();
+      keepReserve();
       failing = false;
     } catch (IOException e) {
       warn(e);
@@ -217,13 +177,10 @@ public final class RaftMetaGuard implements Fatal {
     }
   }
 
-  /** Restores the files without Ratis's lock, for a server that no longer responds to peers. */
+  /** Restores the files, but not the reserve, for a server that no longer responds to peers. */
   public void checkStopped() {
-    RaftServer.Division watched = division;
     try {
-      if (watched != null) {
-        restore(watched.getInfo()::getCurrentTerm);
-      }
+      restore();
     } catch (IOException e) {
       warn(e);
     }
@@ -237,28 +194,6 @@ public final class RaftMetaGuard implements Fatal {
     }
   }
 
-  /**
-   * Returns whether a file is corrupt, or older than what Ratis tried to write last.
-   *
-   * @param term the server's current term
-   */
-  synchronized boolean isOutdated(long term) throws IOException {
-    return isVoteOutdated(term) || areMembersOutdated(membersIndex());
-  }
-
-  private boolean isVoteOutdated(long term) throws IOException {
-    try {
-      RaftDirectory.Vote vote = raft.vote();
-      return vote != null && vote.term() < term;
-    } catch (DataDirectoryException e) {
-      return true;
-    }
-  }
-
-  private boolean areMembersOutdated(long found) {
-    return members.hasConfigurationEntry() && found < members.getIndex();
-  }
-
   /** Returns the log index of the stored configuration, or -1 if the file is corrupt. */
   private long membersIndex() throws IOException {
     try {
@@ -268,54 +203,28 @@ public final class RaftMetaGuard implements Fatal {
     }
   }
 
-  /**
-   * Restores the files that are outdated, durably. Warns if Ratis had failed to write one, or was
-   * slow.
-   *
-   * @param term the server's current term, which may grow meanwhile
-   * @return whether it warned
-   */
-  synchronized boolean restore(LongSupplier term) throws IOException {
-    boolean hadFailed = restoreVote(term);
-    hadFailed |= restoreMembers();
-    if (hadFailed) {
-      LOG.warn(
-          "{}: Ratis failed to write the vote or the membership; the disk may be full or slow."
-              + " Restored them in term {}",
-          server,
-          term.getAsLong());
+  private void restore() throws IOException {
+    restoreMembers();
+    VoteFile started = votes;
+    if (started != null) {
+      started.retry();
     }
-    return hadFailed;
   }
 
-  /**
-   * Restores the vote, and returns whether that was necessary. As a candidate, Ratis may
-   * concurrently write a vote for itself in a later term, so this checks again before and after
-   * replacing the file.
-   */
-  private boolean restoreVote(LongSupplier term) throws IOException {
-    boolean isRestored = false;
-    for (long current = term.getAsLong(); isVoteOutdated(current); current = term.getAsLong()) {
-      overwrite(voteReserve, new RaftDirectory.Vote(current, server).text());
-      if (isVoteOutdated(current)) {
-        replace(raft.voteFile(), voteReserve);
-        isRestored = true;
-      }
-    }
-    return isRestored;
-  }
-
-  /**
-   * Restores the configuration, and returns whether its file was corrupt. An older configuration is
-   * not a failure: Ratis rewrites it when it replays old entries after a restart.
-   */
-  private boolean restoreMembers() throws IOException {
+  /** Restores the configuration durably, if its file is corrupt or outdated. */
+  private synchronized void restoreMembers() throws IOException {
     long found = membersIndex();
-    if (!areMembersOutdated(found)) {
-      return false;
+    if (!members.hasConfigurationEntry() || found >= members.getIndex()) {
+      return;
     }
-    overwrite(membersReserve, members.toByteArray());
-    replace(raft.membersFile(), membersReserve);
-    return found < 0;
+    overwriteReserve(members.toByteArray());
+    Files.move(reserve, raft.membersFile(), StandardCopyOption.ATOMIC_MOVE);
+    DurableFiles.forceParent(raft.membersFile());
+    DurableFiles.forceParent(reserve);
+    // An older configuration is not a failure: Ratis writes it when it replays old entries.
+    if (found < 0) {
+      LOG.warn(
+          "{}: Restored the members, which Ratis failed to write; the disk may be full", server);
+    }
   }
 }

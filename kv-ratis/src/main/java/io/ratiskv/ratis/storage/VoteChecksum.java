@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes Ratis's {@code raft-meta} durable and verifiable. Ratis 3.3.0 renames that file into place
- * without an fsync of the directory, and writes no checksum.
+ * Makes Ratis's {@code raft-meta} durable and verifiable. That file is renamed into place without
+ * an fsync of the directory, and has no checksum.
  *
  * <p>Once a term and vote are durable, an empty file {@code vote-TERM-CRC32C} next to it records
  * them. A file name needs no disk block and no second fsync. The record may lag behind {@code
@@ -39,13 +39,7 @@ public final class VoteChecksum {
    * @throws IOException if the vote may not be durable
    */
   public static void persist(Path directory) throws IOException {
-    RaftDirectory.Vote vote;
-    try {
-      vote = RaftDirectory.vote(directory.resolve(RaftDirectory.VOTE));
-    } catch (DataDirectoryException e) {
-      // A later write has failed on a full disk. RaftMetaGuard restores the file.
-      vote = null;
-    }
+    RaftDirectory.Vote vote = RaftDirectory.vote(directory.resolve(RaftDirectory.VOTE));
     if (vote == null) {
       DurableFiles.forceDirectory(directory);
       return;
@@ -69,7 +63,8 @@ public final class VoteChecksum {
 
   /**
    * Checks a vote that was read from {@code file} against the records. A vote for the server itself
-   * is always accepted: it promises nothing to another server, and {@link RaftMetaGuard} writes it.
+   * is always accepted: it promises nothing to another server, and releases before 0.15.0 wrote it
+   * in place of a vote that a full disk had erased.
    *
    * @throws DataDirectoryException if the server has reached a later term or voted differently
    */

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.ratis.ServerIdentity;
+import io.ratiskv.statemachine.runtime.Fatal;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,10 +18,13 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Guards the files of server n1, which voted for n2 in term 7. */
+/** Guards the members of server n1, whose configuration has the index 3. */
 class RaftMetaGuardTest {
   @TempDir Path temp;
 
+  private final List<String> halts = new ArrayList<>();
+  private boolean isDisconnected;
+  private Path reserve;
   private DataDirectory directory;
   private Path files;
   private RaftDirectory raft;
@@ -33,19 +36,19 @@ class RaftMetaGuardTest {
     raft = directory.raftDirectory();
     files = raft.log();
     Files.createDirectories(files);
-    Files.writeString(files.resolve("raft-meta"), "#\nterm=7\nvotedFor=n2\n");
+    reserve = temp.resolve("data/reserve-members");
     Files.write(files.resolve("raft-meta.conf"), members(3, "host:7101").toByteArray());
     guard = guard();
     guard.reserve();
   }
 
   private RaftMetaGuard guard() throws IOException {
-    return new RaftMetaGuard(
-        directory,
-        () -> {},
-        (reason, message, cause) -> {
-          throw new AssertionError(message, cause);
-        });
+    return new RaftMetaGuard(directory, () -> isDisconnected = true, this::halted);
+  }
+
+  private void halted(Fatal.Reason reason, String message, Throwable cause) {
+    boolean hasMembers = raft.membersFile().toFile().length() > 0;
+    halts.add(reason + ", disconnected: " + isDisconnected + ", members: " + hasMembers);
   }
 
   @AfterEach
@@ -54,61 +57,44 @@ class RaftMetaGuardTest {
   }
 
   @Test
-  void intactFilesAreNotChanged() throws IOException {
-    guard.restore(() -> 7);
+  void anIntactFileIsNotChanged() {
+    guard.checkStopped();
 
-    assertThat(guard.isOutdated(7)).isFalse();
-    assertThat(files.resolve("raft-meta")).hasContent("#\nterm=7\nvotedFor=n2\n");
+    assertThat(reserve).hasSize(RaftMetaGuard.RESERVED_BYTES);
     assertThat(files.resolve("raft-meta.conf"))
         .hasBinaryContent(members(3, "host:7101").toByteArray());
   }
 
   @Test
-  void aLostVoteIsRestoredAsAVoteForTheServerItself() throws IOException {
-    Files.writeString(files.resolve("raft-meta"), "");
-    assertThat(guard.isOutdated(7)).isTrue();
+  void aFailingServerDisconnectsAndRestoresItsMembersBeforeItHalts() throws IOException {
+    Files.writeString(raft.membersFile(), "");
+    guard.halt(Fatal.Reason.LOG_FAILED, "full", new IOException("full"));
 
-    assertThat(guard.restore(() -> 8)).isTrue();
-
-    assertThat(raft.vote()).isEqualTo(new RaftDirectory.Vote(8, "n1"));
-    assertThat(guard.isOutdated(8)).isFalse();
-    raft.check(8);
+    assertThat(halts).containsExactly("LOG_FAILED, disconnected: true, members: true");
   }
 
   @Test
-  void aTermThatRatisFailedToWriteIsWritten() throws IOException {
-    assertThat(guard.isOutdated(8)).isTrue();
+  void aFailingServerHaltsEvenIfItsMembersCannotBeRestored() throws IOException {
+    Files.writeString(raft.membersFile(), "");
+    blockReserve();
+    guard.halt(Fatal.Reason.SERVICE_FAILED, "no memory", new OutOfMemoryError("no memory"));
 
-    guard.restore(() -> 8);
-
-    assertThat(raft.vote()).isEqualTo(new RaftDirectory.Vote(8, "n1"));
+    assertThat(halts).containsExactly("SERVICE_FAILED, disconnected: true, members: false");
   }
 
-  /** A candidate writes its vote without the division's lock. */
   @Test
-  void aVoteThatRatisWritesAtTheSameTimeIsKept() throws IOException {
-    Files.writeString(files.resolve("raft-meta"), "");
-    List<Long> terms = new ArrayList<>(List.of(8L, 9L));
-    guard.restore(() -> terms.size() == 1 ? terms.get(0) : terms.remove(0));
-    assertThat(raft.vote()).as("written once more").isEqualTo(new RaftDirectory.Vote(9, "n1"));
+  void aServerHaltsIfItCannotReserveSpace() throws IOException {
+    blockReserve();
 
-    guard.reserve();
-    guard.restore(() -> {
-      write("term=10\nvotedFor=n1\n");
-      return 10;
-    });
-    assertThat(files.resolve("raft-meta")).hasContent("term=10\nvotedFor=n1\n");
-    assertThat(temp.resolve("data/reserve-vote"))
-        .as("not used")
-        .hasSize(RaftMetaGuard.RESERVED_BYTES);
+    assertThatThrownBy(() -> guard.reserve())
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("cannot reserve space in the data directory");
+    assertThat(halts).singleElement().asString().startsWith("LOG_FAILED");
   }
 
-  private void write(String vote) {
-    try {
-      Files.writeString(files.resolve("raft-meta"), vote);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  private void blockReserve() throws IOException {
+    Files.delete(reserve);
+    Files.createDirectory(reserve);
   }
 
   /** Ratis writes the configuration from two threads while a snapshot is installed. */
@@ -127,38 +113,33 @@ class RaftMetaGuardTest {
 
   @Test
   void aConfigurationThatDidNotFitOnDiskIsWrittenWhenSpaceIsFreed() throws IOException {
-    Path reserve = temp.resolve("data/reserve-members");
-    Files.delete(reserve);
-    Files.createDirectory(reserve);
+    blockReserve();
     guard.membersWritten(members(60, "host:7103"));
-    assertThat(guard.isOutdated(7)).isTrue();
+    assertThat(raft.members()).isEqualTo(members(3, "host:7101"));
 
     Files.delete(reserve);
-    guard.reserve();
-    guard.restore(() -> 7);
+    guard.check();
     assertThat(raft.members()).isEqualTo(members(60, "host:7103"));
   }
 
   @Test
   void aLostConfigurationIsRestoredToTheOneReadAtStartup() throws IOException {
     Files.writeString(files.resolve("raft-meta.conf"), "");
-    assertThat(guard.isOutdated(7)).isTrue();
 
-    assertThat(guard.restore(() -> 7)).isTrue();
+    guard.check();
 
     assertThat(raft.members()).isEqualTo(members(3, "host:7101"));
-    assertThat(files.resolve("raft-meta")).hasContent("#\nterm=7\nvotedFor=n2\n");
   }
 
-  /** Ratis rewrites old configurations while it replays the log, which is not a failure. */
+  /** Ratis rewrites old configurations while it replays the log. */
   @Test
-  void anOlderConfigurationWrittenDuringReplayIsReplacedWithoutAWarning() throws IOException {
+  void anOlderConfigurationWrittenDuringReplayIsReplaced() throws IOException {
     Files.write(files.resolve("raft-meta.conf"), members(60, "host:7103").toByteArray());
     guard.membersWritten(members(60, "host:7103"));
     Files.write(files.resolve("raft-meta.conf"), members(50, "host:7102").toByteArray());
-    assertThat(guard.isOutdated(7)).isTrue();
 
-    assertThat(guard.restore(() -> 7)).isFalse();
+    guard.check();
+
     assertThat(raft.members()).isEqualTo(members(60, "host:7103"));
   }
 
@@ -179,43 +160,40 @@ class RaftMetaGuardTest {
     Files.write(files.resolve("raft-meta.conf"), members(50, "host:7102").toByteArray());
     guard.membersWritten(members(50, "host:7102"));
 
-    assertThat(temp.resolve("data/reserve-members")).hasSize(RaftMetaGuard.RESERVED_BYTES);
+    assertThat(reserve).hasSize(RaftMetaGuard.RESERVED_BYTES);
   }
 
   @Test
   void noConfigurationFileIsCreatedIfThereNeverWasOne() throws IOException {
     Files.delete(files.resolve("raft-meta.conf"));
     guard = guard();
-    guard.restore(() -> 7);
+    guard.check();
 
-    assertThat(guard.isOutdated(7)).isFalse();
     assertThat(files.resolve("raft-meta.conf")).doesNotExist();
   }
 
   /** A temporary read error, such as a lack of file descriptors, must not cause a rewrite. */
   @Test
   void anUnreadableFileIsNotTreatedAsCorrupt() throws IOException {
-    Files.delete(files.resolve("raft-meta"));
-    Files.createDirectory(files.resolve("raft-meta"));
+    Files.delete(raft.membersFile());
+    Files.createDirectory(raft.membersFile());
 
-    assertThatThrownBy(() -> guard.isOutdated(7))
-        .isInstanceOf(IOException.class)
-        .isNotInstanceOf(DataDirectoryException.class);
+    guard.checkStopped();
+
+    assertThat(reserve).as("not used").hasSize(RaftMetaGuard.RESERVED_BYTES);
   }
 
   @Test
   void aUsedReserveIsCreatedAgain() throws IOException {
-    Path reserve = temp.resolve("data/reserve-vote");
-    assertThat(reserve).hasSize(RaftMetaGuard.RESERVED_BYTES);
-    Files.writeString(files.resolve("raft-meta"), "");
-    guard.restore(() -> 8);
+    Files.writeString(raft.membersFile(), "");
+    guard.checkStopped();
     assertThat(reserve).doesNotExist();
 
-    guard.reserve();
+    guard.check();
     assertThat(reserve).hasSize(RaftMetaGuard.RESERVED_BYTES);
 
     // A crash can leave a reserve that was overwritten but not renamed.
-    Files.writeString(reserve, "term=8\nvotedFor=n1\n");
+    Files.write(reserve, members(3, "host:7101").toByteArray());
     guard.reserve();
     assertThat(reserve).hasSize(RaftMetaGuard.RESERVED_BYTES);
   }
@@ -225,7 +203,7 @@ class RaftMetaGuardTest {
     guard.membersWritten(members(60, "h".repeat(RaftMetaGuard.RESERVED_BYTES)));
 
     assertThat(raft.members()).isEqualTo(members(3, "host:7101"));
-    assertThat(temp.resolve("data/reserve-members")).hasSize(RaftMetaGuard.RESERVED_BYTES);
+    assertThat(reserve).hasSize(RaftMetaGuard.RESERVED_BYTES);
   }
 
   private static LogEntryProto members(long index, String address) {

@@ -98,8 +98,8 @@ class SetAsideTest {
     try (DataDirectory directory = DataDirectory.open(root, FORMER)) {
       directory.update(directory.incarnation().asJoined(7));
     }
-    Files.writeString(root.resolve("reserve-vote"), "");
-    List<String> files = List.of("raft", "reserve-vote", "identity.properties");
+    Files.writeString(root.resolve("reserve-members"), "");
+    List<String> files = List.of("raft", "reserve-members", "identity.properties");
     Path aside = Files.createDirectory(root.resolve("damaged-n1"));
     for (String file : files.subList(0, moved)) {
       Files.move(root.resolve(file), aside.resolve(file));

@@ -204,6 +204,33 @@ class SupersededLogTest {
         .hasMessageContaining("rejoin");
   }
 
+  @Test
+  void anEmptiedFileOfMembersIsDeletedIfTheLogHasThemAfterTheSnapshot() throws IOException {
+    emptyMembersWithAConfigurationAt(11);
+
+    start();
+
+    assertThat(raft.membersFile()).doesNotExist();
+  }
+
+  /** Ratis would not apply that entry again, and would purge the only copy of the members. */
+  @Test
+  void anEmptiedFileOfMembersIsRejectedIfTheSnapshotCoversTheirEntry() throws IOException {
+    emptyMembersWithAConfigurationAt(10);
+
+    assertThatThrownBy(this::start).hasMessageContaining("raft-meta.conf");
+    assertThat(raft.membersFile()).isEmptyFile();
+  }
+
+  private void emptyMembersWithAConfigurationAt(long index) throws IOException {
+    LogEntryProto.Builder entry = LogEntryProto.newBuilder().setTerm(5).setIndex(index);
+    entry.getConfigurationEntryBuilder().addPeers(SELF.raftPeer().getRaftPeerProto());
+    Files.write(
+        raft.log().resolve("log_inprogress_" + index),
+        RatisSegment.of(List.of(entry.build())).exact());
+    Files.write(raft.membersFile(), new byte[0]);
+  }
+
   private void write(String log) throws IOException {
     for (String segment : log.split(" ", -1)) {
       String[] numbers = segment.split("[-:+]", -1);
