@@ -10,6 +10,7 @@ import io.ratiskv.protocol.v1.BatchReply;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
+import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -86,6 +87,7 @@ class SnapshotIT {
       }
     }
 
+    @Slow
     @Test
     void aDeletedValueIsOnNoDiskAfterASnapshotInEachOfTwoTerms() throws IOException {
       try (KvClient kv = cluster.client()) {
@@ -239,6 +241,7 @@ class SnapshotIT {
       }
     }
 
+    @Slow
     @Test
     void snapshotsUnderLoadDoNotBlockClients() throws IOException {
       try (AppendLoad load = AppendLoad.start(4, cluster::asyncClient);
@@ -271,6 +274,7 @@ class SnapshotIT {
     final KvCluster cluster =
         KvCluster.of(3, new SnapshotPolicy(SnapshotPolicy.NEVER, TRIGGER_ENTRIES), SEGMENT_BYTES);
 
+    @Slow
     @Test
     void manySmallEntriesTriggerASnapshotToo() throws IOException {
       try (KvClient kv = cluster.client()) {
