@@ -135,7 +135,8 @@ public final class OfflineData implements AutoCloseable {
    *     snapshot is reported in the result
    */
   public Contents contents() throws IOException {
-    List<LogEntryProto> members = new ArrayList<>(List.of(raft.members()));
+    List<LogEntryProto> members =
+        new ArrayList<>(List.of(new EmptiedFiles(raft).remainingMembers()));
     RaftLog log =
         raft.readLog(entry -> {
           if (entry.hasConfigurationEntry()) {

@@ -168,7 +168,7 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
    */
   void prepare(Peer self, List<Peer> members, boolean imports) throws IOException {
     InterruptedInstall.recover(snapshots());
-    dropEmptiedMembers();
+    new EmptiedFiles(this).delete();
     SupersededLog superseded = supersededLog(Files.exists(checkedMarker()));
     if (!superseded.isEmpty()) {
       checkWith(RaftLog.read(superseded.kept(), this::committed, null));
@@ -191,20 +191,8 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     SoleMember.move(this, self);
   }
 
-  /**
-   * Deletes the file of members if it is empty, and the log has a configuration after the snapshot.
-   * A server leaves that state if it ends on a full disk before {@link RaftMetaGuard} has restored
-   * the file. Ratis reads the members from the log, and writes the file when it applies the entry.
-   */
-  private void dropEmptiedMembers() throws IOException {
-    if (Files.exists(membersFile())
-        && Files.size(membersFile()) == 0
-        && logHasMembersAfter(snapshotIndex())) {
-      Files.delete(membersFile());
-    }
-  }
-
-  private boolean logHasMembersAfter(long index) throws IOException {
+  /** Returns whether the log has a configuration entry after that index. Reads the whole log. */
+  boolean logHasMembersAfter(long index) throws IOException {
     AtomicBoolean isInLog = new AtomicBoolean();
     readLog(entry ->
         isInLog.compareAndSet(false, entry.hasConfigurationEntry() && entry.getIndex() > index));
@@ -229,7 +217,8 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     return Math.max(new CommitRecord(this).read(), snapshotIndex());
   }
 
-  private long snapshotIndex() throws IOException {
+  /** Returns the last index in any snapshot or the database, or -1. */
+  long snapshotIndex() throws IOException {
     return snapshotEnds().stream().mapToLong(TermIndex::getIndex).max().orElse(-1);
   }
 
@@ -381,7 +370,7 @@ public record RaftDirectory(Path path, Incarnation owner, LongSteps steps) {
     if (vote != null) {
       VoteChecksum.check(voteFile(), vote, owner.server().server());
     }
-    var _ = members();
+    var _ = new EmptiedFiles(this).remainingMembers();
     List<SnapshotFile> snapshots = SnapshotFile.list(snapshots());
     // An initial member always starts with a snapshot (see NewCluster). If that is gone, it must
     // not start as if its cluster were empty.

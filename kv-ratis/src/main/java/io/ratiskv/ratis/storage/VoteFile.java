@@ -20,7 +20,8 @@ import org.apache.ratis.util.function.CheckedSupplier;
  * would replace that file with an empty one, and the server could never start again.
  *
  * <p>A failed write leaves the file unchanged and halts the server, because Ratis would go on in a
- * term that is not on disk. Like Ratis, this class does not sync the directory; {@link
+ * term that is not on disk. After an interrupt, and on Windows, the server does go on, and the
+ * owner must call {@link #retry}. Like Ratis, this class does not sync the directory; {@link
  * VoteChecksum} does.
  *
  * <p>Thread-safe.

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,6 +59,22 @@ class LongLogTest {
     assertThat(firstIndices()).hasSize(3);
     LongLog.fit(raft, SMALL_HEAP, false);
     assertThat(firstIndices()).containsExactly(10_001L);
+  }
+
+  @Test
+  void anEmptiedFileOfMembersIsNoLossIfTheRestOfTheLogHasThem() throws IOException {
+    writeSnapshot(12_000);
+    Files.move(raft.log().resolve("log_inprogress_10001"), raft.log().resolve("log_10001-15000"));
+    LogEntryProto.Builder members = LogEntryProto.newBuilder().setTerm(1).setIndex(15_001);
+    members.getConfigurationEntryBuilder().addPeersBuilder().setAddress("host:1");
+    Files.write(
+        raft.log().resolve("log_inprogress_15001"),
+        RatisSegment.of(List.of(members.build())).exact());
+    Files.write(raft.membersFile(), new byte[0]);
+
+    LongLog.fit(raft, SMALL_HEAP, false);
+
+    assertThat(firstIndices()).containsExactly(10_001L, 15_001L);
   }
 
   @Test

@@ -207,6 +207,10 @@ class SupersededLogTest {
   @Test
   void anEmptiedFileOfMembersIsDeletedIfTheLogHasThemAfterTheSnapshot() throws IOException {
     emptyMembersWithAConfigurationAt(11);
+    try (OfflineData offline = OfflineData.open(directory, LongSteps.logged())) {
+      assertThat(offline.contents().members()).as("what an inspection shows").hasSize(1);
+    }
+    assertThat(raft.membersFile()).isEmptyFile();
 
     start();
 
@@ -220,6 +224,25 @@ class SupersededLogTest {
 
     assertThatThrownBy(this::start).hasMessageContaining("raft-meta.conf");
     assertThat(raft.membersFile()).isEmptyFile();
+  }
+
+  @Test
+  void anEmptiedVoteFileIsDeletedOnlyIfTheServerHasNeverRun() throws IOException {
+    Files.delete(snapshot());
+    Files.write(raft.voteFile(), new byte[0]);
+    assertThatThrownBy(this::start).hasMessageContaining("raft-meta");
+    assertThat(raft.voteFile()).isEmptyFile();
+
+    Incarnation joining =
+        new Incarnation(raft.owner().server(), "0", Incarnation.Status.JOINED, Map.of(), false, 0);
+    raft = new RaftDirectory(raft.path(), joining);
+    write("5:0-2+");
+    assertThatThrownBy(this::start).hasMessageContaining("raft-meta");
+    assertThat(raft.voteFile()).isEmptyFile();
+
+    Files.delete(raft.log().resolve("log_inprogress_0"));
+    start();
+    assertThat(raft.log()).isEmptyDirectory();
   }
 
   private void emptyMembersWithAConfigurationAt(long index) throws IOException {
