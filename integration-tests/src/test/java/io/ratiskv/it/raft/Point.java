@@ -37,7 +37,7 @@ enum Point {
   LOAD(Kind.STEP, "io.ratiskv.statemachine.KvStateMachine", "reinitialize", 0),
 
   // The disk
-  SAVE_VOTE(Kind.DISK, "server.storage.RaftStorageMetadataFileImpl", "atomicWrite", 2),
+  SAVE_VOTE(Kind.DISK, "io.ratiskv.ratis.storage.VoteFile", "write", 2),
   WRITE_ENTRY(Kind.DISK, Types.OUTPUT, "write", 1),
   SYNC_LOG(Kind.DISK, Types.OUTPUT, "flush", 0),
   QUEUE_TRUNCATION(Kind.OBSERVED, Types.WORKER, "truncate", 2),

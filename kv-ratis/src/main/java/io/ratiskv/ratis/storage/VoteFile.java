@@ -84,13 +84,16 @@ final class VoteFile implements RaftStorageMetadataFile {
 
   private synchronized void store(RaftStorageMetadata metadata) throws IOException {
     latest = metadata;
-    if (metadata.equals(stored)) {
-      return;
+    if (!metadata.equals(stored)) {
+      write(metadata, file);
+      stored = metadata;
     }
+  }
+
+  private static void write(RaftStorageMetadata metadata, Path file) throws IOException {
     var vote = new RaftDirectory.Vote(metadata.getTerm(), metadata.getVotedFor().toString());
     Path temporary = file.resolveSibling(RaftDirectory.VOTE + ".tmp");
     DurableFiles.write(temporary, out -> out.write(vote.text()));
     Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-    stored = metadata;
   }
 }
