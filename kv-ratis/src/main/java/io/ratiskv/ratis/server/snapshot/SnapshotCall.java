@@ -12,6 +12,7 @@ import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCall.SimpleForwarding
 import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.util.Daemon;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  *       retries. This class has a smaller window, and stops waiting when the stream closes.
  * </ul>
  *
- * <p>The log appender's thread sends; any thread may deliver replies.
+ * <p>The log appender's thread sends. On a new channel, gRPC buffers those calls and replays them
+ * on a thread of its own. Any thread may deliver replies.
  */
 public final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
   private final Semaphore freeRequests = new Semaphore(RaftSettings.SNAPSHOT_WINDOW);
@@ -68,6 +70,11 @@ public final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
   @Override
   public void request(int replies) {}
 
+  /**
+   * Waits for room in the window. Once the stream has closed, it throws on the appender's thread,
+   * and drops the request on any other. An exception would end gRPC's replay before that reports
+   * the close, and the appender would wait forever.
+   */
   @Override
   public void sendMessage(Q request) {
     if (hasSent) {
@@ -83,11 +90,12 @@ public final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
       throw Status.CANCELLED.withCause(e).asRuntimeException();
     }
     Status status = closed;
-    if (status != null) {
+    if (status == null) {
+      inFlight.add(chunks);
+      super.sendMessage(request);
+    } else if (Thread.currentThread() instanceof Daemon) {
       throw status.augmentDescription("the snapshot transfer has ended").asRuntimeException();
     }
-    inFlight.add(chunks);
-    super.sendMessage(request);
   }
 
   private static int chunksOf(Object request) {
