@@ -31,6 +31,7 @@ final class LogWatch extends FileAppender<ILoggingEvent> implements AutoCloseabl
           // Messages still arrive at a server that is being killed.
           Pattern.compile("ServerNotReadyException: \\S+ is not in \\[STARTING, RUNNING\\]"),
           Pattern.compile("SegmentedRaftLog is expected to be opened but it is CLOSED"),
+          Pattern.compile("ILLEGAL TRANSITION: In KvStateMachine\\S+ CLOS(ING|ED) -> PAUSING"),
           // A snapshot that arrives while the previous one is being loaded is sent again.
           Pattern.compile("ILLEGAL TRANSITION: In KvStateMachine\\S+ (STARTING|PAUSED) -> PAUSING"),
           // If a leader steps down while it applies an entry, Ratis throws when it releases the
