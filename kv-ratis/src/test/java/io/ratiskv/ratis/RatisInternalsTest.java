@@ -90,6 +90,7 @@ class RatisInternalsTest {
       PeerChannels
         server.RaftServerRpcWithProxy proxiesSupplier:Supplier
         util.PeerProxyMap createProxy:CheckedFunction
+        grpc.server.GrpcServerProtocolClient asyncStub:RaftServerProtocolServiceStub
       PeerPing
         grpc.server.GrpcServerProtocolClient resetConnectBackoff()
       PendingTruncations

@@ -2,6 +2,7 @@ package io.ratiskv.ratis.server.replication;
 
 import io.ratiskv.protocol.ServerNames;
 import io.ratiskv.ratis.RatisInternals;
+import io.ratiskv.ratis.server.snapshot.SnapshotCall;
 import java.io.IOException;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -16,13 +17,14 @@ import org.apache.ratis.thirdparty.io.grpc.LoadBalancer.PickSubchannelArgs;
 import org.apache.ratis.thirdparty.io.grpc.NameResolver;
 import org.apache.ratis.thirdparty.io.grpc.NameResolver.ConfigOrError;
 import org.apache.ratis.thirdparty.io.grpc.NameResolver.ResolutionResult;
+import org.apache.ratis.thirdparty.io.grpc.stub.AbstractStub;
 import org.apache.ratis.util.MemoizedSupplier;
 import org.apache.ratis.util.PeerProxyMap;
 import org.apache.ratis.util.function.CheckedFunction;
 
 /**
  * Installs our name resolver ({@link ServerNames}) and our interceptor ({@link ReplicationCalls})
- * on a server's channels to its peers.
+ * on a server's channels to its peers, and {@link SnapshotCall} above those channels.
  *
  * <p>Ratis 3.3.0 has no setting for either: it builds each channel from the peer's address alone
  * ({@code GrpcServerProtocolClient.buildChannel}). This class prefixes that address with a
@@ -54,15 +56,25 @@ public final class PeerChannels {
   }
 
   private static PeerProxyMap<?> withScheme(PeerProxyMap<?> proxies) {
-    PeerChannels.<CheckedFunction<RaftPeer, ?, IOException>>wrap(
+    PeerChannels.<CheckedFunction<RaftPeer, Object, IOException>>wrap(
         PeerProxyMap.class,
         "createProxy",
         proxies,
         original ->
             peer ->
-                original.apply(
-                    RaftPeer.newBuilder(peer).setAddress(target(peer.getAddress())).build()));
+                withSnapshotCalls(
+                    original.apply(
+                        RaftPeer.newBuilder(peer).setAddress(target(peer.getAddress())).build())));
     return proxies;
+  }
+
+  private static Object withSnapshotCalls(Object client) {
+    PeerChannels.<AbstractStub<?>>wrap(
+        client.getClass(),
+        "asyncStub",
+        client,
+        stub -> stub.withInterceptors(SnapshotCall.INTERCEPTOR));
+    return client;
   }
 
   private static <T> void wrap(Class<?> type, String name, Object owner, UnaryOperator<T> wrapper) {

@@ -1,7 +1,6 @@
 package io.ratiskv.ratis.server.replication;
 
 import io.ratiskv.ratis.server.election.Candidacy;
-import io.ratiskv.ratis.server.snapshot.SnapshotCall;
 import io.ratiskv.statemachine.runtime.DaemonThreads;
 import java.util.concurrent.Executor;
 import java.util.concurrent.SynchronousQueue;
@@ -59,10 +58,7 @@ public final class ReplicationCalls implements ClientInterceptor {
     // bytes in flight itself, so it never has to wait.
     CallOptions unblocked =
         options.withOnReadyThreshold(Integer.MAX_VALUE).withExecutor(Runnable::run);
-    ClientCall<Q, A> call = new TrackedCall<>(next.newCall(method, unblocked), link);
-    return method.equals(RaftServerProtocolServiceGrpc.getInstallSnapshotMethod())
-        ? new SnapshotCall<>(call)
-        : call;
+    return new TrackedCall<>(next.newCall(method, unblocked), link);
   }
 
   /** Returns whether the current thread may pass a response to Ratis. */

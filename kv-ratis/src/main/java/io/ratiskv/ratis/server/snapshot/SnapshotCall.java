@@ -7,12 +7,16 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.Channel;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.ClientInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.util.Daemon;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,10 +31,25 @@ import org.jspecify.annotations.Nullable;
  *       retries. This class has a smaller window, and stops waiting when the stream closes.
  * </ul>
  *
- * <p>The log appender's thread sends. On a new channel, gRPC buffers those calls and replays them
- * on a thread of its own. Any thread may deliver replies.
+ * <p>The log appender's thread sends; any thread may deliver replies.
  */
 public final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
+  /**
+   * Wraps each snapshot stream of a stub. It must not be part of a channel, which may buffer calls
+   * and replay them on another thread: an exception there would hide the close from Ratis.
+   */
+  public static final ClientInterceptor INTERCEPTOR =
+      new ClientInterceptor() {
+        @Override
+        public <R, S> ClientCall<R, S> interceptCall(
+            MethodDescriptor<R, S> method, CallOptions options, Channel next) {
+          ClientCall<R, S> call = next.newCall(method, options);
+          return method.equals(RaftServerProtocolServiceGrpc.getInstallSnapshotMethod())
+              ? new SnapshotCall<>(call)
+              : call;
+        }
+      };
+
   private final Semaphore freeRequests = new Semaphore(RaftSettings.SNAPSHOT_WINDOW);
   private final Semaphore freeChunks = new Semaphore(RaftSettings.SNAPSHOT_WINDOW_CHUNKS);
 
@@ -40,7 +59,7 @@ public final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
   private volatile @Nullable Status closed;
   private boolean hasSent;
 
-  public SnapshotCall(ClientCall<Q, A> call) {
+  SnapshotCall(ClientCall<Q, A> call) {
     super(call);
   }
 
@@ -70,11 +89,6 @@ public final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
   @Override
   public void request(int replies) {}
 
-  /**
-   * Waits for room in the window. Once the stream has closed, it throws on the appender's thread,
-   * and drops the request on any other. An exception would end gRPC's replay before that reports
-   * the close, and the appender would wait forever.
-   */
   @Override
   public void sendMessage(Q request) {
     if (hasSent) {
@@ -90,12 +104,11 @@ public final class SnapshotCall<Q, A> extends SimpleForwardingClientCall<Q, A> {
       throw Status.CANCELLED.withCause(e).asRuntimeException();
     }
     Status status = closed;
-    if (status == null) {
-      inFlight.add(chunks);
-      super.sendMessage(request);
-    } else if (Thread.currentThread() instanceof Daemon) {
+    if (status != null) {
       throw status.augmentDescription("the snapshot transfer has ended").asRuntimeException();
     }
+    inFlight.add(chunks);
+    super.sendMessage(request);
   }
 
   private static int chunksOf(Object request) {

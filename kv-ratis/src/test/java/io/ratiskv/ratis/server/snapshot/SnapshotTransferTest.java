@@ -12,7 +12,6 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ForkJoinPool;
 import java.util.stream.IntStream;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -21,8 +20,6 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.Status;
-import org.apache.ratis.thirdparty.io.grpc.internal.DelayedClientCall;
-import org.apache.ratis.util.Daemon;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -88,7 +85,7 @@ class SnapshotTransferTest {
     CompletableFuture<Void> sender =
         CompletableFuture.runAsync(
             () -> IntStream.range(0, 100).forEach(i -> call.sendMessage("")),
-            SnapshotTransferTest::startAppender);
+            Thread.ofPlatform()::start);
     await().until(() -> wire.sent == RaftSettings.SNAPSHOT_WINDOW);
     wire.listener.onMessage("reply");
     await().until(() -> wire.sent == RaftSettings.SNAPSHOT_WINDOW + 1);
@@ -99,38 +96,6 @@ class SnapshotTransferTest {
     assertThat(wire.sent).isEqualTo(RaftSettings.SNAPSHOT_WINDOW + 1);
   }
 
-  private static void startAppender(Runnable task) {
-    Daemon.newBuilder().setName("appender").setRunnable(task).build().start();
-  }
-
-  /** On a new channel, gRPC buffers a call and then replays it on a thread of its own. */
-  @Test
-  void ratisLearnsOfAStreamThatClosesWhileItsBufferedChunksAreSent() {
-    DelayedClientCall<Object, String> buffered =
-        new DelayedClientCall<>(Runnable::run, ForkJoinPool.commonPool(), null) {};
-    CompletableFuture<Status> closed = new CompletableFuture<>();
-    buffered.start(
-        new ClientCall.Listener<>() {
-          @Override
-          public void onClose(Status status, Metadata trailers) {
-            closed.complete(status);
-          }
-        },
-        new Metadata());
-    IntStream.rangeClosed(0, RaftSettings.SNAPSHOT_WINDOW).forEach(_ -> buffered.sendMessage(""));
-    CompletableFuture<Void> replay =
-        CompletableFuture.runAsync(
-            buffered.setCall(new SnapshotCall<>(wire)), Thread.ofPlatform()::start);
-    await().until(() -> wire.sent == RaftSettings.SNAPSHOT_WINDOW);
-
-    wire.listener.onClose(Status.UNAVAILABLE, new Metadata());
-
-    await().until(replay::isDone);
-    assertThat(closed).isCompletedWithValue(Status.UNAVAILABLE);
-    assertThat(replay).isCompleted();
-    assertThat(wire.sent).isEqualTo(RaftSettings.SNAPSHOT_WINDOW);
-  }
-
   @Test
   void largeRequestsAreLimitedByTheirChunks() {
     byte[] data = new byte[ChunkRate.MAX_PER_REQUEST * RaftSettings.SNAPSHOT_CHUNK_BYTES];
@@ -138,7 +103,7 @@ class SnapshotTransferTest {
     CompletableFuture<Void> sender =
         CompletableFuture.runAsync(
             () -> IntStream.range(0, 100).forEach(i -> call.sendMessage(large)),
-            SnapshotTransferTest::startAppender);
+            Thread.ofPlatform()::start);
     int fit = RaftSettings.SNAPSHOT_WINDOW_CHUNKS / ChunkRate.MAX_PER_REQUEST;
     await().until(() -> wire.sent == fit);
     wire.listener.onMessage("reply");
