@@ -64,7 +64,7 @@ public final class VoteChecksum {
   /**
    * Checks a vote that was read from {@code file} against the records. A vote for the server itself
    * is always accepted: it promises nothing to another server, and releases before 0.15.0 wrote it
-   * in place of a vote that a full disk had erased.
+   * instead of a vote that a full disk had erased.
    *
    * @throws DataDirectoryException if the server has reached a later term or voted differently
    */
