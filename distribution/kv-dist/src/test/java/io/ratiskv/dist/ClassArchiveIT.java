@@ -122,6 +122,18 @@ class ClassArchiveIT {
   }
 
   @Test
+  void theArchivesAreKeptIfTheFileSystemAllocatesBlocksForAnUnchangedJar() throws Exception {
+    String jar = "kv/lib/kv-cli-1.jar";
+    run("truncate -s 64K " + jar + "; touch -d @0 " + jar + "; kv get a");
+    awaitSelfTest(1);
+    run("head -c 64K /dev/zero > " + jar + "; touch -d @0 " + jar);
+
+    finish();
+
+    assertThat(run("kv get a")).isEqualTo("with archive\n");
+  }
+
+  @Test
   void aJavaThatCannotCreateArchivesIsTriedOnlyOnce() throws Exception {
     assertThat(run("touch finish cannot-dump; kv --create-class-archive || echo $?"))
         .isEqualTo("8\n");
