@@ -75,7 +75,7 @@ spec:
             matchLabels: {app: kv}
       containers:
         - name: kv
-          image: ratis-kv:0.15.0
+          image: ratis-kv:0.16.0-SNAPSHOT
           args: [server]
           securityContext:
             allowPrivilegeEscalation: false
