@@ -62,7 +62,8 @@ class ArchitectureTest {
     "io.ratiskv.statemachine..",
     "io.ratiskv.ratis..",
     "io.ratiskv.rocksdb..",
-    "io.ratiskv.service.."
+    "io.ratiskv.service..",
+    "io.ratiskv.server.."
   };
 
   private static final DescribedPredicate<JavaClass> RATIS =
@@ -81,28 +82,31 @@ class ArchitectureTest {
           .add("internal", "protocol")
           .add("client", "protocol", "internal")
           .add("json", "client")
-          // kv-service, and kv-server above it.
-          .add("service", "ratis", "client")
+          .add("service", "ratis")
+          .add("server", "service", "client")
           .add("recipes", "client")
           .add("redis", "client")
           .add("micrometer", "client")
-          .add("embedded", "client", "service")
-          .add("testkit", "client", "service")
-          .add("cli", "recipes", "redis", "service")
+          .add("embedded", "client", "server")
+          .add("testkit", "client", "server")
+          .add("cli", "recipes", "redis", "server")
           .add("spring", "embedded", "json", "micrometer", "recipes", "testkit")
           .add("testing")
           .rule();
 
   @ArchTest
-  static final ArchRule theServersAndTheServicesPackagesDependOnlyOnLowerLayers =
+  static final ArchRule theServicesPackagesDependOnlyOnLowerLayers =
       PackageOrder.of("io.ratiskv.service")
-          // kv-service
           .layer("security")
           .layer("metrics")
           .layer("commit")
           .layer("diagnostics")
           .layer("client", "readindex")
-          // kv-server
+          .rule();
+
+  @ArchTest
+  static final ArchRule theServersPackagesDependOnlyOnLowerLayers =
+      PackageOrder.of("io.ratiskv.server")
           .layer("config", "grpc")
           .layer("relay")
           .layer("bootstrap", "monitor")
@@ -114,9 +118,9 @@ class ArchitectureTest {
   static final ArchRule onlyTheServersHttpPackageUsesTheClient =
       noClasses()
           .that()
-          .resideInAPackage("io.ratiskv.service..")
+          .resideInAnyPackage("io.ratiskv.service..", "io.ratiskv.server..")
           .and()
-          .resideOutsideOfPackage("io.ratiskv.service.http")
+          .resideOutsideOfPackage("io.ratiskv.server.http")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("io.ratiskv.client..");
@@ -190,7 +194,10 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideInAnyPackage(
-              "io.ratiskv.statemachine..", "io.ratiskv.ratis..", "io.ratiskv.service..")
+              "io.ratiskv.statemachine..",
+              "io.ratiskv.ratis..",
+              "io.ratiskv.service..",
+              "io.ratiskv.server..")
           .and(DescribedPredicate.not(belongToAnyOf(RatisInternals.class)))
           .should()
           .dependOnClassesThat()

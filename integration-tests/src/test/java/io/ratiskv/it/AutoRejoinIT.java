@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.client.KvClient;
 import io.ratiskv.it.process.KvProcesses;
-import io.ratiskv.service.KvServer;
-import io.ratiskv.service.bootstrap.MemberDataLostException;
-import io.ratiskv.service.config.Member;
+import io.ratiskv.server.KvServer;
+import io.ratiskv.server.bootstrap.MemberDataLostException;
+import io.ratiskv.server.config.Member;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.Tls;
-import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.server.config.ServerConfig;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import io.ratiskv.statemachine.snapshot.StorageConfig;
 import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;

@@ -3,9 +3,9 @@ package io.ratiskv.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.FreePorts;
-import io.ratiskv.service.KvServer;
-import io.ratiskv.service.config.Member;
-import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.server.KvServer;
+import io.ratiskv.server.config.Member;
+import io.ratiskv.server.config.ServerConfig;
 import io.ratiskv.statemachine.runtime.Fatal;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -7,7 +7,7 @@ import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.ratis.server.settings.RaftSettings;
-import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.server.config.ServerConfig;
 import io.ratiskv.statemachine.KvStateMachine;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;

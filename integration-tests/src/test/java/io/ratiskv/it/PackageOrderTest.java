@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.ratiskv.ratis.Peer;
-import io.ratiskv.service.config.RatisMapping;
+import io.ratiskv.server.config.RatisMapping;
 import org.junit.jupiter.api.Test;
 
 class PackageOrderTest {

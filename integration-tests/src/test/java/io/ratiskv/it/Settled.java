@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.ServerStatus;
-import io.ratiskv.service.config.Member;
+import io.ratiskv.server.config.Member;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.client.KvClient;
 import io.ratiskv.protocol.FreePorts;
-import io.ratiskv.service.KvServer;
-import io.ratiskv.service.config.Member;
-import io.ratiskv.service.config.ServerConfig;
-import io.ratiskv.service.monitor.ServerRelease;
+import io.ratiskv.server.KvServer;
+import io.ratiskv.server.config.Member;
+import io.ratiskv.server.config.ServerConfig;
+import io.ratiskv.server.monitor.ServerRelease;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.net.URI;

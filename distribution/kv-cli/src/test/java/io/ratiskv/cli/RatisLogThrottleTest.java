@@ -27,7 +27,7 @@ class RatisLogThrottleTest {
 
   @Test
   void loggersOutsideRatisAreNotLimited() {
-    assertThat(allowed("io.ratiskv.service.KvServer", Level.WARN, 100)).isEqualTo(100);
+    assertThat(allowed("io.ratiskv.server.KvServer", Level.WARN, 100)).isEqualTo(100);
   }
 
   @Test

@@ -2,7 +2,7 @@ package io.ratiskv.embedded;
 
 import static java.util.Objects.requireNonNull;
 
-import io.ratiskv.service.bootstrap.Rejoin;
+import io.ratiskv.server.bootstrap.Rejoin;
 import io.ratiskv.statemachine.runtime.Fatal;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,9 @@
 package io.ratiskv.embedded;
 
 import io.ratiskv.client.KvException;
-import io.ratiskv.service.KvServer;
-import io.ratiskv.service.bootstrap.Rejoin;
-import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.server.KvServer;
+import io.ratiskv.server.bootstrap.Rejoin;
+import io.ratiskv.server.config.ServerConfig;
 import io.ratiskv.statemachine.runtime.Fatal;
 import java.io.IOException;
 import java.io.InterruptedIOException;

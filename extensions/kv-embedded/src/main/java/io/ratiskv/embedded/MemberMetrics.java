@@ -4,7 +4,7 @@ import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
-import io.ratiskv.service.monitor.StatusReport;
+import io.ratiskv.server.monitor.StatusReport;
 
 /** The metrics of a member's current server, without those of the JVM. */
 record MemberMetrics(Supervisor supervisor) implements MultiCollector {

@@ -13,7 +13,7 @@ import io.ratiskv.client.WrongClusterException;
 import io.ratiskv.ratis.MemberNames;
 import io.ratiskv.ratis.Peer;
 import io.ratiskv.ratis.storage.Incarnation;
-import io.ratiskv.service.config.Member;
+import io.ratiskv.server.config.Member;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.ratiskv.embedded;
 
 import io.ratiskv.ratis.storage.Incarnation;
-import io.ratiskv.service.KvServer;
-import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.server.KvServer;
+import io.ratiskv.server.config.ServerConfig;
 import io.ratiskv.statemachine.runtime.Fatal;
 import java.io.IOException;
 import java.util.Optional;

@@ -2,8 +2,8 @@ package io.ratiskv.embedded;
 
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.ratis.server.RatisTimers;
-import io.ratiskv.service.KvServer;
-import io.ratiskv.service.monitor.StatusReport;
+import io.ratiskv.server.KvServer;
+import io.ratiskv.server.monitor.StatusReport;
 import io.ratiskv.statemachine.runtime.Fatal;
 import java.io.Closeable;
 import java.io.IOException;

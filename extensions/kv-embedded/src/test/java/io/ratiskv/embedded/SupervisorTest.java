@@ -4,9 +4,9 @@ import static io.ratiskv.testing.Undeclared.raise;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ratiskv.service.KvServer;
-import io.ratiskv.service.config.Member;
-import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.server.KvServer;
+import io.ratiskv.server.config.Member;
+import io.ratiskv.server.config.ServerConfig;
 import io.ratiskv.statemachine.runtime.Fatal;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;

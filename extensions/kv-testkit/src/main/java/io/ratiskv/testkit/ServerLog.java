@@ -14,7 +14,11 @@ import org.slf4j.LoggerFactory;
 final class ServerLog {
   private static final List<String> LOGGERS =
       List.of(
-          "org.apache.ratis", "io.ratiskv.ratis", "io.ratiskv.service", "io.ratiskv.statemachine");
+          "org.apache.ratis",
+          "io.ratiskv.ratis",
+          "io.ratiskv.server",
+          "io.ratiskv.service",
+          "io.ratiskv.statemachine");
 
   /** The JDK loggers that gRPC uses. The JDK discards the level of an unreferenced logger. */
   private static final List<Logger> JAVA_LOGGERS = LOGGERS.stream().map(Logger::getLogger).toList();

@@ -15,7 +15,7 @@ import io.ratiskv.it.network.TcpProxy;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.recipes.KvLock;
 import io.ratiskv.recipes.KvWorkQueue;
-import io.ratiskv.service.config.Member;
+import io.ratiskv.server.config.Member;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

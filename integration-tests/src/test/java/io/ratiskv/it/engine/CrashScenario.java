@@ -4,7 +4,7 @@ import static io.ratiskv.statemachine.snapshot.StorageConfig.Engine.MEMORY;
 import static io.ratiskv.statemachine.snapshot.StorageConfig.Engine.ROCKSDB;
 
 import io.ratiskv.client.KvClient;
-import io.ratiskv.service.config.Member;
+import io.ratiskv.server.config.Member;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

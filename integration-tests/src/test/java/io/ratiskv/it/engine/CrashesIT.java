@@ -8,7 +8,7 @@ import io.ratiskv.it.engine.CrashScenario.Phase;
 import io.ratiskv.it.engine.ReplayedDisk.Crash;
 import io.ratiskv.it.engine.ReplayedDisk.Image;
 import io.ratiskv.it.process.Tool;
-import io.ratiskv.service.config.Member;
+import io.ratiskv.server.config.Member;
 import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testing.TestSeed;

@@ -4,7 +4,7 @@ import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvClient;
-import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.server.config.ServerConfig;
 import io.ratiskv.statemachine.runtime.DurableFiles;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;

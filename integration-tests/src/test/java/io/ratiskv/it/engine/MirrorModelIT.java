@@ -16,7 +16,7 @@ import io.ratiskv.client.Transaction;
 import io.ratiskv.client.Watch;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.it.network.TcpProxy;
-import io.ratiskv.service.config.Member;
+import io.ratiskv.server.config.Member;
 import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testing.TestSeed;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.it.engine.ReplayedDisk.Image;
 import io.ratiskv.it.process.KvProcesses;
-import io.ratiskv.service.config.Member;
+import io.ratiskv.server.config.Member;
 import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.ratiskv.it.network;
 
 import io.ratiskv.protocol.FreePorts;
-import io.ratiskv.service.config.Member;
+import io.ratiskv.server.config.Member;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

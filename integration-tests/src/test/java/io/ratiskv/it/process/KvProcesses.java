@@ -9,7 +9,7 @@ import io.ratiskv.it.Eventually;
 import io.ratiskv.it.Settled;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.ratis.storage.InitPermission;
-import io.ratiskv.service.config.Member;
+import io.ratiskv.server.config.Member;
 import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.ratiskv.it.raft;
 import io.ratiskv.protocol.v1.LogEntry;
 import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.server.RatisRaft;
-import io.ratiskv.service.KvServer;
+import io.ratiskv.server.KvServer;
 import io.ratiskv.service.readindex.ReadIndex;
 import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.core.EntryListener;

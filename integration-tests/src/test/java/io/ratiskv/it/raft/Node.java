@@ -1,7 +1,7 @@
 package io.ratiskv.it.raft;
 
-import io.ratiskv.service.KvServer;
-import io.ratiskv.service.config.Member;
+import io.ratiskv.server.KvServer;
+import io.ratiskv.server.config.Member;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;

@@ -15,7 +15,7 @@ enum Point {
   DECIDE_VOTE(Kind.STEP, Types.SERVER, "requestVote", 1),
   ELECTION_ROUND(Kind.STEP, "server.impl.LeaderElection", "askForVotes", 2),
   RAISE_TERM(Kind.STEP, Types.STATE, "initElection", 1),
-  TICK(Kind.OBSERVED, "io.ratiskv.service.ServerWiring", "check", 0),
+  TICK(Kind.OBSERVED, "io.ratiskv.server.ServerWiring", "check", 0),
 
   // The log in memory
   APPEND(Kind.STEP, Types.LOG, "append", 1),

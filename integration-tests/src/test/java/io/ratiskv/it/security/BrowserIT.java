@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvClient;
 import io.ratiskv.protocol.FreePorts;
-import io.ratiskv.service.KvServer;
-import io.ratiskv.service.config.Member;
-import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.server.KvServer;
+import io.ratiskv.server.config.Member;
+import io.ratiskv.server.config.ServerConfig;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;

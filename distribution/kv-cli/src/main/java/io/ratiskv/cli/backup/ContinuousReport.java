@@ -8,7 +8,7 @@ import io.ratiskv.cli.continuous.Inventory;
 import io.ratiskv.cli.continuous.Point;
 import io.ratiskv.cli.continuous.Rehearsal;
 import io.ratiskv.cli.continuous.ReplayState;
-import io.ratiskv.service.monitor.Json;
+import io.ratiskv.server.monitor.Json;
 import io.ratiskv.statemachine.runtime.LongSteps;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -6,7 +6,7 @@ import io.ratiskv.cli.console.Printable;
 import io.ratiskv.cli.continuous.PastChange;
 import io.ratiskv.cli.continuous.Point;
 import io.ratiskv.internal.KeyText;
-import io.ratiskv.service.monitor.Json;
+import io.ratiskv.server.monitor.Json;
 import io.ratiskv.statemachine.core.map.Expiry;
 import io.ratiskv.statemachine.core.map.Value;
 import java.util.Arrays;

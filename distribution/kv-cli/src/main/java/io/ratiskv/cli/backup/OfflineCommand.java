@@ -7,7 +7,7 @@ import io.ratiskv.cli.continuous.BackupDirectory;
 import io.ratiskv.cli.continuous.ReplayOptions;
 import io.ratiskv.cli.continuous.ReplayState;
 import io.ratiskv.ratis.storage.OfflineData;
-import io.ratiskv.service.monitor.Json;
+import io.ratiskv.server.monitor.Json;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.snapshot.SnapshotReader;
 import io.ratiskv.statemachine.runtime.LongSteps;

@@ -8,7 +8,7 @@ import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.ratis.storage.OfflineData;
 import io.ratiskv.ratis.storage.RaftDirectory;
 import io.ratiskv.ratis.storage.RaftLog;
-import io.ratiskv.service.monitor.Json;
+import io.ratiskv.server.monitor.Json;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.database.StorageException;
 import io.ratiskv.statemachine.core.snapshot.CorruptSnapshotException;

@@ -7,7 +7,7 @@ import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
-import io.ratiskv.service.monitor.Json;
+import io.ratiskv.server.monitor.Json;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;

@@ -6,7 +6,7 @@ import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.protocol.ClusterIdentity;
-import io.ratiskv.service.monitor.Json;
+import io.ratiskv.server.monitor.Json;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

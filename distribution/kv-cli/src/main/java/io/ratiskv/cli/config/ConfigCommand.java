@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.ratiskv.cli.config.Settings.Found;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
-import io.ratiskv.service.monitor.Json;
+import io.ratiskv.server.monitor.Json;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;

@@ -10,7 +10,7 @@ import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.ServerStatus;
 import io.ratiskv.client.Tls;
 import io.ratiskv.protocol.ClusterIdentity;
-import io.ratiskv.service.bootstrap.RepeatedSteps;
+import io.ratiskv.server.bootstrap.RepeatedSteps;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;

@@ -2,7 +2,7 @@ package io.ratiskv.cli.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ratiskv.service.monitor.Json;
+import io.ratiskv.server.monitor.Json;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 

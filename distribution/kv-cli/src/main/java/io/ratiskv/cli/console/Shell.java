@@ -1,6 +1,6 @@
 package io.ratiskv.cli.console;
 
-import io.ratiskv.service.monitor.Json;
+import io.ratiskv.server.monitor.Json;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;

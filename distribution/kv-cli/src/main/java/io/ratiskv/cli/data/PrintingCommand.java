@@ -2,7 +2,7 @@ package io.ratiskv.cli.data;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ratiskv.service.monitor.Json;
+import io.ratiskv.server.monitor.Json;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.time.Duration;

@@ -12,7 +12,7 @@ import io.ratiskv.client.If;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.PutResult;
-import io.ratiskv.service.monitor.Json;
+import io.ratiskv.server.monitor.Json;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.stream.Stream;

@@ -3,7 +3,7 @@ package io.ratiskv.cli.dev;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.cli.dev.Workload.Kind;
-import io.ratiskv.service.monitor.Json;
+import io.ratiskv.server.monitor.Json;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

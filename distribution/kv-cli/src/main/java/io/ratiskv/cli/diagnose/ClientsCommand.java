@@ -4,7 +4,7 @@ import io.ratiskv.cli.console.Shell;
 import io.ratiskv.protocol.v1.ClientList;
 import io.ratiskv.protocol.v1.DiagnosticsGrpc;
 import io.ratiskv.protocol.v1.ListClientsRequest;
-import io.ratiskv.service.monitor.Json;
+import io.ratiskv.server.monitor.Json;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 

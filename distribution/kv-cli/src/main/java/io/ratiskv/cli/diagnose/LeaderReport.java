@@ -13,7 +13,7 @@ import io.ratiskv.client.KvException;
 import io.ratiskv.internal.OperatorCalls;
 import io.ratiskv.protocol.v1.ClientGroup;
 import io.ratiskv.protocol.v1.ClientInfo;
-import io.ratiskv.service.monitor.Json;
+import io.ratiskv.server.monitor.Json;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;

@@ -4,7 +4,7 @@ import io.ratiskv.cli.console.Shell;
 import io.ratiskv.protocol.v1.DiagnosticsGrpc;
 import io.ratiskv.protocol.v1.LeasedKeyList;
 import io.ratiskv.protocol.v1.ListLeasedKeysRequest;
-import io.ratiskv.service.monitor.Json;
+import io.ratiskv.server.monitor.Json;
 import java.time.Duration;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import picocli.CommandLine.Command;

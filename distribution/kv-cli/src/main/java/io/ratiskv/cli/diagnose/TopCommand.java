@@ -10,7 +10,7 @@ import io.ratiskv.protocol.v1.DiagnosticsGrpc;
 import io.ratiskv.protocol.v1.LoadReport;
 import io.ratiskv.protocol.v1.SampleLoadRequest;
 import io.ratiskv.service.diagnostics.DiagnosticsHandler;
-import io.ratiskv.service.monitor.Json;
+import io.ratiskv.server.monitor.Json;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

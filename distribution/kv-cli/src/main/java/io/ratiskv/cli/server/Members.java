@@ -3,7 +3,7 @@ package io.ratiskv.cli.server;
 import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.client.ClusterMembers;
-import io.ratiskv.service.config.Member;
+import io.ratiskv.server.config.Member;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;

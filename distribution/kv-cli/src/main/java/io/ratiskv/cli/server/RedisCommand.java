@@ -6,7 +6,7 @@ import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.redis.RedisServer;
-import io.ratiskv.service.config.Member;
+import io.ratiskv.server.config.Member;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.ratiskv.cli.server;
 
-import io.ratiskv.service.config.Member;
+import io.ratiskv.server.config.Member;
 import java.util.concurrent.CompletableFuture;
 
 /**

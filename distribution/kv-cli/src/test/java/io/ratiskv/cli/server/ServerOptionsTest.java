@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.ratiskv.cli.HelpExamples;
 import io.ratiskv.cli.config.Settings;
-import io.ratiskv.service.config.PlainText;
-import io.ratiskv.service.config.ServerConfig;
+import io.ratiskv.server.config.PlainText;
+import io.ratiskv.server.config.ServerConfig;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,8 +1,0 @@
-package io.ratiskv.service.http;
-
-/** Handles the requests of the data API, under {@code /kv/}. */
-@FunctionalInterface
-public interface HttpData {
-  /** Handles a request, and responds synchronously or later. Called concurrently. */
-  void handle(HttpCall call);
-}

@@ -1,5 +1,0 @@
-/** A server's status, readiness and metrics, and the status of the other members. */
-@NullMarked
-package io.ratiskv.service.monitor;
-
-import org.jspecify.annotations.NullMarked;

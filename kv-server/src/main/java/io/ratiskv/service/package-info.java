@@ -1,5 +1,0 @@
-/** One server: it starts Ratis and the service, and connects their parts. */
-@NullMarked
-package io.ratiskv.service;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Relays calls from a follower to the leader, for clients that cannot reach the leader. */
-@NullMarked
-package io.ratiskv.service.relay;
-
-import org.jspecify.annotations.NullMarked;
