@@ -241,7 +241,7 @@ public final class RatisRegistries extends MetricRegistries {
       counter.inc(n);
     }
 
-    /** Always throws. Ratis 3.3.0 never decrements a counter. */
+    /** Always throws. Ratis never decrements a counter. */
     @Override
     public void dec(long n) {
       throw new UnsupportedOperationException("a counter cannot be decremented");

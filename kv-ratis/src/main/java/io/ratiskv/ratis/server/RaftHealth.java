@@ -212,7 +212,7 @@ public final class RaftHealth {
   }
 
   /**
-   * Steps down without a quorum while a new server catches up. Ratis 3.3.0 skips its own check then
+   * Steps down without a quorum while a new server catches up. Ratis skips its own check then
    * ({@code LeaderStateImpl.EventProcessor}). It takes two checks, because after a pause of this
    * process the responses may not have been read yet.
    */

@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Controls when Ratis's timer threads end. All servers in a JVM share them, and Ratis 3.3.0 never
- * stops them, so they would keep a stopped application and all its classes in memory. Ratis has no
- * API for this, so this class uses two of its private fields.
+ * Controls when Ratis's timer threads end. All servers in a JVM share them, and Ratis never stops
+ * them, so they would keep a stopped application and all its classes in memory. Ratis has no API
+ * for this, so this class uses two of its private fields.
  */
 public final class RatisTimers {
   private static final Logger LOG = LoggerFactory.getLogger(RatisTimers.class);

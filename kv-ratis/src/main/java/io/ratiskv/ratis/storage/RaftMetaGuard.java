@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps {@code raft-meta} and {@code raft-meta.conf} usable on a full disk, where Ratis 3.3.0's
- * {@code AtomicFileOutputStream} renames its incomplete temporary file over them.
+ * Keeps {@code raft-meta} and {@code raft-meta.conf} usable on a full disk, where Ratis's {@code
+ * AtomicFileOutputStream} renames its incomplete temporary file over them.
  *
  * <p>{@link VoteFile} replaces Ratis's writer of the first file. The writer of the second cannot be
  * replaced, and no other file may have the members. So this class restores that file after each

@@ -16,8 +16,8 @@ import org.apache.ratis.server.storage.RaftStorageMetadataFile;
 import org.apache.ratis.util.function.CheckedSupplier;
 
 /**
- * Writes {@code raft-meta}, the term and the vote, instead of Ratis 3.3.0. On a full disk, Ratis
- * would replace that file with an empty one, and the server could never start again.
+ * Writes {@code raft-meta}, the term and the vote, instead of Ratis. On a full disk, Ratis would
+ * replace that file with an empty one, and the server could never start again.
  *
  * <p>A failed write leaves the file unchanged and halts the server, because Ratis would continue in
  * a term that is not on disk. After an interrupt, and on Windows, the server continues, and the

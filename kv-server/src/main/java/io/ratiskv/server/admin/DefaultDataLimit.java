@@ -3,8 +3,8 @@ package io.ratiskv.server.admin;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.ratiskv.protocol.v1.BootstrapState;
-import io.ratiskv.service.commit.ServiceLimits;
 import io.ratiskv.server.monitor.DiskUsage;
+import io.ratiskv.service.commit.ServiceLimits;
 import io.ratiskv.statemachine.database.DiskSpace;
 import io.ratiskv.statemachine.runtime.DurableFiles;
 import io.ratiskv.statemachine.runtime.TaskThread;

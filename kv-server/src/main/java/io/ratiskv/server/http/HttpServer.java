@@ -5,9 +5,9 @@ import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.server.bootstrap.PeerAdminClient;
-import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.server.monitor.OtherMembers;
 import io.ratiskv.server.monitor.StatusReport;
+import io.ratiskv.service.metrics.Metrics;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.service.security.SharedLimit;
 import io.ratiskv.statemachine.core.MemoryShare;

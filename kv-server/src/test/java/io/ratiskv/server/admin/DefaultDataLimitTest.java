@@ -3,8 +3,8 @@ package io.ratiskv.server.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.BootstrapState;
-import io.ratiskv.service.commit.ServiceLimits;
 import io.ratiskv.server.monitor.DiskUsage;
+import io.ratiskv.service.commit.ServiceLimits;
 import io.ratiskv.statemachine.core.database.Database;
 import io.ratiskv.statemachine.snapshot.EngineStatus;
 import io.ratiskv.statemachine.snapshot.SnapshotSpace;

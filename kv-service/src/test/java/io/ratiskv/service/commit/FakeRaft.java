@@ -333,7 +333,7 @@ public final class FakeRaft implements Raft, LeadershipCheck, Fatal {
     submission.reply().complete(notLeaderReply(submission.message()));
   }
 
-  /** Cancels an appended entry, as Ratis 3.3.0 does while the server is closing. */
+  /** Cancels an appended entry, as Ratis does while the server is closing. */
   void cancel(Submitted submission) throws IOException {
     machine.cancelTransaction(submission.transaction());
     submission.reply().completeExceptionally(new ResourceUnavailableException("closed"));

@@ -14,8 +14,8 @@ import org.apache.ratis.thirdparty.io.grpc.ForwardingClientCall.SimpleForwarding
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a server from becoming the leader while it installs a snapshot. Ratis 3.3.0 would let it
- * win an election, although it can serve nothing for minutes. The server still votes.
+ * Keeps a server from becoming the leader while it installs a snapshot. Ratis would let it win an
+ * election, although it can serve nothing for minutes. The server still votes.
  *
  * <p>Its vote requests fail before they are sent. An election begins with a pre-vote, so no term
  * changes. A leadership transfer skips the pre-vote, so {@code PeerInterceptor} rejects it.

@@ -22,10 +22,10 @@ import org.slf4j.LoggerFactory;
  * Makes each step of a candidate atomic with the check that its election still runs, and applies
  * the candidate's {@link Standing}.
  *
- * <p>In Ratis 3.3.0, {@code LeaderElection} locks a private adapter of the server instead of the
- * server. Its thread can therefore act after a peer has ended the election. It then writes an older
- * term over a vote that was just granted, raises the term of a server that leads by now, or makes
- * the server the leader of a later term, in which it has no votes.
+ * <p>In Ratis, {@code LeaderElection} locks a private adapter of the server instead of the server.
+ * Its thread can therefore act after a peer has ended the election. It then writes an older term
+ * over a vote that was just granted, raises the term of a server that leads by now, or makes the
+ * server the leader of a later term, in which it has no votes.
  *
  * <p>The only call that an election thread makes through a replaceable object before its first step
  * starts the election's timer. So this class takes the place of that timer. Thread-safe.

@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Starts an election as soon as the leader's process has exited, that is, when its streams close
- * and its port refuses connections. Ratis 3.3.0 alone takes one to two election timeouts, because
- * it checks only once per timeout whether the leader is silent ({@code FollowerState}).
+ * and its port refuses connections. Ratis alone takes one to two election timeouts, because it
+ * checks only once per timeout whether the leader is silent ({@code FollowerState}).
  *
  * <p>Each follower asks the others for their last log entry. The follower with the most up-to-date
  * log becomes a candidate, as if the leader had transferred leadership to it (Raft thesis, section

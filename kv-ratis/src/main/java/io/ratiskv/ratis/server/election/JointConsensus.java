@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Makes a leader that is elected during a membership change commit the joint configuration before
  * it appends the new one (Raft paper, section 6).
  *
- * <p>In Ratis 3.3.0, a leader's first entry has only the new members ({@code
+ * <p>In Ratis, a leader's first entry has only the new members ({@code
  * LeaderStateImpl.StartupLogEntry}). If one member replaces another, a majority of the new members
  * then commits entries, while a majority of the old ones can still elect another leader. This class
  * puts the old members into that entry too. Once it is committed, Ratis completes the change.

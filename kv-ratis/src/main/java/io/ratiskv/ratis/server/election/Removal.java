@@ -9,8 +9,8 @@ import org.apache.ratis.util.function.CheckedRunnable;
  * Records that a leader has confirmed a server's removal, and leaves the stop to the server's
  * owner.
  *
- * <p>In Ratis 3.3.0, a leader that has committed its own removal closes itself under the server's
- * lock, and waits for threads that may need that lock ({@code
+ * <p>In Ratis, a leader that has committed its own removal closes itself under the server's lock,
+ * and waits for threads that may need that lock ({@code
  * LeaderStateImpl.checkAndUpdateConfiguration}). This class takes the place of the server's life
  * cycle, so that such a leader only steps down. Thread-safe.
  */

@@ -104,7 +104,7 @@ public enum Standing {
 
   /**
    * Starts the election timer of a server that stands. Unless the server starts as a member, Ratis
-   * 3.3.0 leaves that to a leader ({@code RaftServerImpl.start}), and there may be none. Call it
+   * leaves that to a leader ({@code RaftServerImpl.start}), and there may be none. Call it
    * periodically.
    */
   public static void checkElectionTimer(RaftServer.Division server) {

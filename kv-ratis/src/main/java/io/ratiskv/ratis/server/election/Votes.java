@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * Lets a server vote whatever its configuration says about itself or the candidate. Raft requires
  * that (thesis, section 4.1), or a quorum may never elect a leader after a membership change.
  *
- * <p>Ratis 3.3.0 rejects a candidate outside the voter's new half ({@code VoteContext.checkConf}),
- * and every candidate while the voter waits for its first leader. This class decides those requests
+ * <p>Ratis rejects a candidate outside the voter's new half ({@code VoteContext.checkConf}), and
+ * every candidate while the voter waits for its first leader. This class decides those requests
  * under the server's lock, and leaves all others to Ratis. It grants a vote only for a term above
  * the voter's, in which the voter cannot have voted yet.
  */

@@ -6,9 +6,9 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.AwaitToRun;
 
 /**
- * Stops the thread that evicts a log's cache without waiting for it. Ratis 3.3.0 joins that thread
- * while it holds the lock that the thread may be waiting for ({@code SegmentedRaftLog.close}). The
- * thread uses no files. Thread-safe.
+ * Stops the thread that evicts a log's cache without waiting for it. Ratis joins that thread while
+ * it holds the lock that the thread may be waiting for ({@code SegmentedRaftLog.close}). The thread
+ * uses no files. Thread-safe.
  */
 final class CacheEviction extends AwaitToRun {
   private static final String FIELD = "cacheEviction";

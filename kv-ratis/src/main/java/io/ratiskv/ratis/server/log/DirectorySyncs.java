@@ -9,7 +9,7 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.statemachine.StateMachine;
 
 /**
- * Makes each change of a file name durable before anything that depends on it. Ratis 3.3.0 syncs no
+ * Makes each change of a file name durable before anything that depends on it. Ratis syncs no
  * directory, and a file system may keep a later change without an earlier one. Btrfs does so.
  *
  * <ul>

@@ -9,9 +9,9 @@ import org.apache.ratis.statemachine.StateMachine;
 /**
  * Stops the log when the file system fails during a truncation.
  *
- * <p>Ratis 3.3.0 ignores that error and reports success. It then creates the next segment beside
- * the old ones, and the server cannot start again. If the log stops instead, its files are as after
- * a crash.
+ * <p>Ratis ignores that error and reports success. It then creates the next segment beside the old
+ * ones, and the server cannot start again. If the log stops instead, its files are as after a
+ * crash.
  */
 public final class FailedTruncations {
   private FailedTruncations() {}

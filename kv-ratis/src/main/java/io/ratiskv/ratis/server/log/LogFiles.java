@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * Notices that the log is written to a file which the next start would not find. Writes and fsyncs
  * of an open file still succeed after it was deleted, moved or replaced.
  *
- * <p>Ratis 3.3.0 drops its stream before it renames or deletes the open segment, and publishes the
- * next one after it has created the file. So a file must exist if its stream is current both before
- * and after the lookup, however slow the disk is. A replacement shows in the file key. Keys are
+ * <p>Ratis drops its stream before it renames or deletes the open segment, and publishes the next
+ * one after it has created the file. So a file must exist if its stream is current both before and
+ * after the lookup, however slow the disk is. A replacement shows in the file key. Keys are
  * compared only for the open segment and the group's directory, which has Ratis's open lock file:
  * some file systems renumber what is not in use.
  *

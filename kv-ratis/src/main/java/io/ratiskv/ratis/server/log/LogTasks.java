@@ -10,8 +10,8 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.statemachine.StateMachine;
 
 /**
- * Runs code between the tasks of Ratis's {@code SegmentedRaftLogWorker}, on its thread. Ratis 3.3.0
- * has no hook there, except for the timer of a task, which this class wraps. Thread-safe.
+ * Runs code between the tasks of Ratis's {@code SegmentedRaftLogWorker}, on its thread. Ratis has
+ * no hook there, except for the timer of a task, which this class wraps. Thread-safe.
  */
 final class LogTasks {
   /** The tasks that create, rename or delete files. */

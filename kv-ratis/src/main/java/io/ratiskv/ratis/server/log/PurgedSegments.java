@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Frees the space of purged log segments in the background, one at a time. Thread-safe.
  *
- * <p>Ratis 3.3.0 deletes segments on the thread that writes the log, so every write would wait
- * until the file system has freed them all. This class keeps them open meanwhile. Ratis then only
- * removes their names, and closing them does the rest. Segments beyond {@link
+ * <p>Ratis deletes segments on the thread that writes the log, so every write would wait until the
+ * file system has freed them all. This class keeps them open meanwhile. Ratis then only removes
+ * their names, and closing them does the rest. Segments beyond {@link
  * FileDescriptors#purgedSegments} are left to Ratis.
  */
 final class PurgedSegments {

@@ -13,8 +13,8 @@ import org.apache.ratis.server.raftlog.RaftLog;
  * also evicts those of earlier terms that it will not apply next: after a restart, it applies
  * nothing until a quorum has its whole log.
  *
- * <p>Ratis 3.3.0 evicts nothing that it replays after a restart, until it has closed a segment.
- * While a follower lags, it evicts one segment at a time, and never makes up for a missed one.
+ * <p>Ratis evicts nothing that it replays after a restart, until it has closed a segment. While a
+ * follower lags, it evicts one segment at a time, and never makes up for a missed one.
  */
 final class UnusedSegments {
   private UnusedSegments() {}

@@ -8,9 +8,9 @@ import org.apache.ratis.util.Timestamp;
 /**
  * Recovers a follower's acknowledgement of the leader's last entry.
  *
- * <p>If a connection breaks before it arrives, Ratis 3.3.0 neither sends the entry again nor learns
- * from heartbeats that the follower has it ({@code GrpcLogAppender.resetClient}). A commit, a join
- * or a leadership transfer would wait for the next entry, which a new leader does not even accept.
+ * <p>If a connection breaks before it arrives, Ratis neither sends the entry again nor learns from
+ * heartbeats that the follower has it ({@code GrpcLogAppender.resetClient}). A commit, a join or a
+ * leadership transfer would wait for the next entry, which a new leader does not even accept.
  *
  * <p>Works with followers of every release. Used only by the thread of the log appender.
  */

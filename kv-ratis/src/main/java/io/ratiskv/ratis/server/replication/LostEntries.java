@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Notices that this follower lacks entries which it once reported as committed, for example because
- * its directory is an older copy. Ratis 3.3.0 never resends acknowledged entries ({@code
+ * its directory is an older copy. Ratis never resends acknowledged entries ({@code
  * LogAppenderBase.getNextIndexForInconsistency}), so the follower stays behind until another leader
  * is elected.
  *

@@ -30,11 +30,11 @@ import org.apache.ratis.util.function.CheckedSupplier;
  * Makes a follower handle each append and each snapshot chunk as one atomic step, as Raft requires.
  * All requests from peers reach Ratis through this class.
  *
- * <p>Ratis 3.3.0 checks a leader's term under the server's lock, but appends the entries after it
- * has released the lock ({@code RaftServerImpl.appendEntriesAsync}). In between, the server can
- * vote for a candidate that lacks them, follow another leader, or become a candidate itself. This
- * class holds the same lock for the whole call. The call only queues the entries for the disk, so
- * it delays no heartbeat.
+ * <p>Ratis checks a leader's term under the server's lock, but appends the entries after it has
+ * released the lock ({@code RaftServerImpl.appendEntriesAsync}). In between, the server can vote
+ * for a candidate that lacks them, follow another leader, or become a candidate itself. This class
+ * holds the same lock for the whole call. The call only queues the entries for the disk, so it
+ * delays no heartbeat.
  *
  * <p>Thread-safe.
  */

@@ -12,8 +12,8 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerRpcWithProxy;
 
 /**
- * The addresses at which a server calls its peers. Ratis 3.3.0 keeps the first address of an id for
- * the life of the process, even that of a server that was removed or could not be added ({@code
+ * The addresses at which a server calls its peers. Ratis keeps the first address of an id for the
+ * life of the process, even that of a server that was removed or could not be added ({@code
  * PeerProxyMap}). Thread-safe.
  */
 public final class PeerAddresses {

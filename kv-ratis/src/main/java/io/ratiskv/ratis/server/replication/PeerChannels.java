@@ -26,10 +26,10 @@ import org.apache.ratis.util.function.CheckedFunction;
  * Installs our name resolver ({@link ServerNames}) and our interceptor ({@link ReplicationCalls})
  * on a server's channels to its peers, and {@link SnapshotCall} above those channels.
  *
- * <p>Ratis 3.3.0 has no setting for either: it builds each channel from the peer's address alone
- * ({@code GrpcServerProtocolClient.buildChannel}). This class prefixes that address with a
- * dedicated scheme, whose resolver also supplies the interceptor. The addresses in Raft's
- * configuration do not change, and other Ratis servers and clients in the JVM are not affected.
+ * <p>Ratis has no setting for either: it builds each channel from the peer's address alone ({@code
+ * GrpcServerProtocolClient.buildChannel}). This class prefixes that address with a dedicated
+ * scheme, whose resolver also supplies the interceptor. The addresses in Raft's configuration do
+ * not change, and other Ratis servers and clients in the JVM are not affected.
  */
 public final class PeerChannels {
   private static final String SCHEME = "ratiskv-peer";

@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Pings all peers, and replaces the connections that stopped working. Ratis 3.3.0 keeps a
- * connection until TCP gives up, which takes 15 minutes after a firewall has dropped it or the peer
- * has moved to another address. The pings also keep firewalls from expiring idle connections.
+ * Pings all peers, and replaces the connections that stopped working. Ratis keeps a connection
+ * until TCP gives up, which takes 15 minutes after a firewall has dropped it or the peer has moved
+ * to another address. The pings also keep firewalls from expiring idle connections.
  */
 public final class PeerLinks {
   private static final Logger LOG = LoggerFactory.getLogger(PeerLinks.class);

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * Keeps a joining server from becoming a voter until it has applied the data (Raft thesis, section
  * 4.2.1). If its load failed afterwards, the cluster could be left without a quorum.
  *
- * <p>Ratis 3.3.0 promotes a server once it has acknowledged all but a gap of entries ({@code
+ * <p>Ratis promotes a server once it has acknowledged all but a gap of entries ({@code
  * LeaderStateImpl.checkProgress}). This class makes that gap unreachable meanwhile. It works with
  * joining servers of every release. Used by one thread at a time.
  */

@@ -16,7 +16,7 @@ import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Overrides every Ratis 3.3.0 setting whose default is unsuitable, each with its reason. {@code
+ * Overrides every Ratis setting whose default is unsuitable, each with its reason. {@code
  * RaftSettingsTest} checks the defaults that we rely on.
  */
 public final class RaftSettings {

@@ -20,7 +20,7 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's stream of snapshot chunks. It avoids two faults in Ratis 3.3.0's {@code
+ * A leader's stream of snapshot chunks. It avoids two faults in Ratis's {@code
  * GrpcLogAppender.installSnapshot}:
  *
  * <ul>

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies a snapshot file while a leader sends it, and takes a new snapshot if the file is corrupt
- * or unreadable. Ratis 3.3.0 computes its digest from the bytes that it sends, so a follower would
+ * or unreadable. Ratis computes its digest from the bytes that it sends, so a follower would
  * acknowledge a corrupt file, replace its own data with it, and halt.
  *
  * <p>Another thread verifies the file, because the chunks take the place of heartbeats. Only the

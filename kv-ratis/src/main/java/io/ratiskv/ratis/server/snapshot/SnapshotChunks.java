@@ -14,9 +14,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  * Packs the chunks of a snapshot into the requests that a leader sends to one follower. On a fast
  * link, a request takes several chunks: see {@link ChunkRate}.
  *
- * <p>Ratis 3.3.0 keeps each request in a timer until its timeout, even after it was acknowledged
- * ({@code StreamObserverWithTimeout}), so a transfer would put the whole snapshot on the heap. Here
- * the requests share a few buffers. A buffer is reused only after the follower has acknowledged its
+ * <p>Ratis keeps each request in a timer until its timeout, even after it was acknowledged ({@code
+ * StreamObserverWithTimeout}), so a transfer would put the whole snapshot on the heap. Here the
+ * requests share a few buffers. A buffer is reused only after the follower has acknowledged its
  * chunk, or the transfer has failed.
  *
  * <p>Ratis also puts the configuration into every request, and the follower writes and syncs {@code

@@ -12,9 +12,9 @@ import org.apache.ratis.thirdparty.com.google.common.collect.Iterables;
 /**
  * Keeps an uncommitted joint configuration out of the snapshot that a leader sends to a member.
  *
- * <p>Ratis 3.3.0 sends its latest configuration. If the leader then fails, the follower may need
- * the vote of a new server that has a longer log, but does not know of the change and so does not
- * stand. Neither would be elected.
+ * <p>Ratis sends its latest configuration. If the leader then fails, the follower may need the vote
+ * of a new server that has a longer log, but does not know of the change and so does not stand.
+ * Neither would be elected.
  */
 public final class SnapshotMembers {
   private SnapshotMembers() {}

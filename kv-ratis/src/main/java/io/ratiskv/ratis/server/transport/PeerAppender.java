@@ -344,8 +344,8 @@ final class PeerAppender extends GrpcLogAppender {
   }
 
   /**
-   * Wakes the appender only if there is something to send. Ratis 3.3.0 wakes it for each
-   * acknowledgement and commit: four times for a single write.
+   * Wakes the appender only if there is something to send. Ratis wakes it for each acknowledgement
+   * and commit: four times for a single write.
    */
   @Override
   public void notifyLogAppender() {

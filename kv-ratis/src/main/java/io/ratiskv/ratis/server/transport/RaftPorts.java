@@ -40,7 +40,7 @@ public final class RaftPorts implements GrpcServices.Customizer {
   private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 20;
 
   /**
-   * The maximum age of a connection. After each error Ratis 3.3.0 leaks an open call ({@code
+   * The maximum age of a connection. After each error Ratis leaks an open call ({@code
    * GrpcLogAppender.resetClient}), which is freed only when its connection closes.
    */
   private static final long CONNECTION_DAYS = 1;
