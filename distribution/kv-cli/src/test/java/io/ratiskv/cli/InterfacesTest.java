@@ -70,7 +70,7 @@ class InterfacesTest {
   /** More arguments than any command takes, except for commands that take any number. */
   private static final int MANY = 3;
 
-  private static final String PREVIOUS = "0.14.0";
+  private static final String PREVIOUS = "0.15.0";
   private static final Path RELEASES = Path.of("../../integration-tests/releases");
   private static final Set<String> FOUND = new LinkedHashSet<>();
 

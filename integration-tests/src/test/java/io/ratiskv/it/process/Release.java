@@ -32,7 +32,8 @@ public enum Release {
   V0_11_0("0.11.0"),
   V0_12_0("0.12.0"),
   V0_13_0("0.13.0"),
-  V0_14_0("0.14.0");
+  V0_14_0("0.14.0"),
+  V0_15_0("0.15.0");
 
   /** The cluster name in the releases' data directories. The server id is n1. */
   static final String CLUSTER = "kept";
