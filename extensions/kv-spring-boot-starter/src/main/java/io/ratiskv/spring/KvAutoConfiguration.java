@@ -24,6 +24,11 @@ import org.springframework.core.env.Environment;
 @AutoConfiguration
 @EnableConfigurationProperties(KvProperties.class)
 public class KvAutoConfiguration {
+  @Bean
+  static StartupChecks ratiskvStartupChecks(Environment environment) {
+    return new StartupChecks(environment);
+  }
+
   /**
    * Provides a new builder for each injection, preconfigured with the settings, metrics and
    * tracing.
@@ -45,9 +50,6 @@ public class KvAutoConfiguration {
             builder.name(name);
           }
         });
-    Binder.get(environment)
-        .bind("ratiskv.strict-transactions", Boolean.class)
-        .ifBound(builder::strictTransactions);
     metrics.ifUnique(registry -> builder.callListener(new MicrometerCallListener(registry)));
     return builder.callTracer(tracing.tracer());
   }
