@@ -15,6 +15,7 @@ import io.ratiskv.client.Outcome;
 import io.ratiskv.client.PutResult;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.ServerMessage;
+import io.ratiskv.ratis.RatisVersion;
 import io.ratiskv.statemachine.core.Session;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -45,6 +46,22 @@ class BasicOperationsIT {
   @AfterEach
   void disconnect() {
     kv.close();
+  }
+
+  /** {@code MiniRaftCluster} may come from the test jars of another version of Ratis. */
+  @Test
+  void theServersOfTheTestClustersRunTheRequiredVersionOfRatis() throws Exception {
+    RatisVersion.check();
+    for (String name :
+        List.of(
+            "server.impl.RaftServerImpl",
+            "grpc.server.GrpcServicesImpl",
+            "client.RaftClient",
+            "util.LifeCycle")) {
+      assertThat(Class.forName("org.apache.ratis." + name).getProtectionDomain().getCodeSource())
+          .asString()
+          .contains("-" + RatisVersion.REQUIRED + ".jar");
+    }
   }
 
   @Test

@@ -32,8 +32,8 @@ class RatisInternalsTest {
       ApplyingThread
         server.impl.RaftServerImpl state:ServerState
         server.impl.ServerState stateMachineUpdater:MemoizedSupplier
-        server.impl.StateMachineUpdater state:State updater:Thread stopIndex:AtomicReference
-        server.impl.StateMachineUpdater$State RUNNING:State
+        server.impl.StateMachineUpdater state:State stopIndex:AtomicReference
+        server.impl.StateMachineUpdater$State RUNNING:State EXCEPTION:State
       CacheEviction
         server.raftlog.segmented.SegmentedRaftLog cacheEviction:AwaitToRun
         util.AwaitToRun daemon:AtomicReference

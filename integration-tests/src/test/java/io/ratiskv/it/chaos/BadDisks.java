@@ -22,6 +22,9 @@ final class BadDisks implements ProcessSetting {
   /** The exit code if the fault hits a snapshot install instead of the log. */
   private static final int SNAPSHOT_INSTALL_FAILED = 22;
 
+  /** The exit code if the fault hits the file of the members. */
+  private static final int DIVISION_CLOSED = 23;
+
   private static final int MEGABYTES = 24;
 
   /** A full disk is detected at the latest when the log rolls over, which happens often. */
@@ -63,6 +66,7 @@ final class BadDisks implements ProcessSetting {
           full.add(server);
           server.expectEnd(LOG_FAILED);
           server.expectEnd(SNAPSHOT_INSTALL_FAILED);
+          server.expectEnd(DIVISION_CLOSED);
           disks.fill(server.id());
           return server.id();
         },
@@ -90,6 +94,7 @@ final class BadDisks implements ProcessSetting {
           ServerProcess server = choice.choose(random);
           server.expectEnd(LOG_FAILED);
           server.expectEnd(SNAPSHOT_INSTALL_FAILED);
+          server.expectEnd(DIVISION_CLOSED);
           failing.add(server);
           faults.add(FailingDisk.of(server));
           return server.id();

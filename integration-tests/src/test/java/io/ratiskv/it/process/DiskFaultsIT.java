@@ -29,6 +29,9 @@ class DiskFaultsIT {
   /** The exit code of a server that can't write its log, as listed in {@code kv --help}. */
   private static final int LOG_FAILED = 20;
 
+  /** The exit code if the disk has no room for the members, which every election writes. */
+  private static final int DIVISION_CLOSED = 23;
+
   private static final int NOT_STARTED = 5;
 
   private static final int MEGABYTES = 16;
@@ -104,7 +107,7 @@ class DiskFaultsIT {
       eventually(
           "all were started, and some ended again, while the disks are full",
           () -> {
-            supervisor.look(LOG_FAILED, NOT_STARTED);
+            supervisor.look(LOG_FAILED, DIVISION_CLOSED, NOT_STARTED);
             assertThat(servers.all().stream().mapToInt(ServerProcess::starts).sum())
                 .isGreaterThanOrEqualTo(8);
           });
@@ -115,7 +118,7 @@ class DiskFaultsIT {
       eventually(
           "a leader",
           () -> {
-            supervisor.look(LOG_FAILED, NOT_STARTED);
+            supervisor.look(LOG_FAILED, DIVISION_CLOSED, NOT_STARTED);
             assertThat(servers.leaderNow()).isPresent();
           });
       assertThat(kv.get("greeting").valueAsString()).isEqualTo("hello");
@@ -193,25 +196,22 @@ class DiskFaultsIT {
 
   /** Ratis leaves this file empty, and after log compaction it is the only copy of the members. */
   @Test
-  void aServerThatCannotWriteItsRaftConfigurationKeepsTheLastOne() throws IOException {
+  void aServerThatCannotWriteItsRaftConfigurationExitsAndKeepsTheLastOne() throws IOException {
     Tool.STRACE.require();
     try (AppendLoad load = AppendLoad.start(4, servers::asyncClient);
         KvClient kv = servers.client().build()) {
       load.awaitMore(200);
       ServerProcess leader = servers.leader();
       ServerProcess server = servers.follower();
+      server.expectEnd(DIVISION_CLOSED);
       try (FailingDisk disk =
           FailingDisk.withoutRoomFor(server, temporary(server, "raft-meta.conf"))) {
         // Each new leader first appends a configuration entry, which makes followers write the
         // file.
         leader.kill();
-        eventually(
-            "no room for the members",
-            () -> assertThat(server.output()).contains("Failed writing configuration"));
-        eventually(
-            "members are put back",
-            () -> assertThat(file(server, "raft-meta.conf")).as("%s", disk).isNotEmptyFile());
-        server.kill();
+        assertThat(server.awaitEnd(NOTICED)).as("exit code, %s", disk).isEqualTo(DIVISION_CLOSED);
+        assertThat(server.lastOutput()).contains("No space left on device");
+        assertThat(file(server, "raft-meta.conf")).isNotEmptyFile();
       }
       servers.start(server);
       servers.awaitUp(server);

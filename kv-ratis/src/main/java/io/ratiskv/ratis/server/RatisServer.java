@@ -60,7 +60,6 @@ public final class RatisServer implements Closeable {
   private final RaftServer server;
   private final AtomicReference<@Nullable FormerCluster> formerCluster = new AtomicReference<>();
   private volatile RaftServer.@Nullable Division started;
-  private volatile @Nullable ApplyingThread applying;
   private volatile @Nullable WritingThread writing;
 
   /**
@@ -112,7 +111,7 @@ public final class RatisServer implements Closeable {
                     config.snapshots(),
                     config.storage(),
                     steps,
-                    this::halt,
+                    guard,
                     new LogWorkarounds(),
                     guard::membersWritten,
                     guard::persistVote))
@@ -128,15 +127,6 @@ public final class RatisServer implements Closeable {
     }
   }
 
-  /** Reports a failure of the state machine. */
-  private void halt(Fatal.Reason reason, String message, Throwable cause) {
-    guard.halt(reason, message, cause);
-    ApplyingThread thread = applying;
-    if (thread != null) {
-      thread.stopIfCurrent();
-    }
-  }
-
   /**
    * Starts the server. Returns when its ports are open.
    *
@@ -147,7 +137,6 @@ public final class RatisServer implements Closeable {
     try {
       guard.start(server, group);
       RaftServer.Division division = server.getDivision(group);
-      applying = new ApplyingThread(division);
       started = division;
       DivisionWorkarounds.start(division);
       writing = new WritingThread(division);
@@ -230,8 +219,10 @@ public final class RatisServer implements Closeable {
     RaftServer.Division division = started;
     try (recorder) {
       awaitRoleChange();
-      server.close();
-      if (division != null) {
+      if (division == null) {
+        server.close();
+      } else {
+        new ApplyingThread(division).watchWhileClosing(server);
         awaitClosed(division);
       }
       InterruptedClose.complete(server, group);

@@ -47,7 +47,7 @@ public final class RaftMetaGuard implements Fatal {
   private final Runnable disconnect;
   private final Fatal fatal;
 
-  /** The latest configuration that Ratis has written or tried to write. Guarded by this. */
+  /** The latest configuration that Ratis has written. Guarded by this. */
   private LogEntryProto members;
 
   /** Null until {@link #start}. */
@@ -115,9 +115,9 @@ public final class RaftMetaGuard implements Fatal {
   }
 
   /**
-   * Restores the configuration file if Ratis failed to write it. Call it after each attempt, on the
-   * thread that made it. While Ratis installs a snapshot it writes the file from two threads; the
-   * newer configuration wins.
+   * Records a configuration that Ratis has written, and restores its file if that is damaged. Call
+   * it on the thread that wrote the file. While Ratis installs a snapshot it writes the file from
+   * two threads; the newer configuration wins.
    */
   public synchronized void membersWritten(LogEntryProto entry) {
     if (!members.hasConfigurationEntry() || entry.getIndex() >= members.getIndex()) {
