@@ -53,7 +53,7 @@ final class ClientName {
   private static String ofProcess() {
     try {
       return ProcessHandle.current().pid() + "@" + host();
-    } catch (SecurityException | UnsupportedOperationException e) {
+    } catch (UnsupportedOperationException e) {
       return UNKNOWN;
     }
   }

@@ -69,7 +69,7 @@ final class LogQueue {
       Runnable wait = () -> flush(System.nanoTime() + EXIT_NANOS);
       exitHook = new Thread(null, wait, "ratiskv-log-exit", 0, false);
       Runtime.getRuntime().addShutdownHook(exitHook);
-    } catch (IllegalStateException | SecurityException | OutOfMemoryError e) {
+    } catch (IllegalStateException | OutOfMemoryError e) {
       // The JVM is already exiting, or accepts no hook. The caller must finish its step.
     }
   }
@@ -79,7 +79,7 @@ final class LogQueue {
       if (exitHook != null) {
         Runtime.getRuntime().removeShutdownHook(exitHook);
       }
-    } catch (IllegalStateException | SecurityException e) {
+    } catch (IllegalStateException e) {
       // The hook is already running, or was never added.
     }
     exitHook = null;

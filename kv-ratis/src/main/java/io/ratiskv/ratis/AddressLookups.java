@@ -23,8 +23,8 @@ final class AddressLookups {
   /** Starts the lookups for these servers together, so that their timeouts do not add up. */
   void start(List<Peer> servers) {
     for (Peer server : servers) {
-      var unusedPeer = lookup(server.raft());
-      var unusedClient = lookup(server.client());
+      var _ = lookup(server.raft());
+      var _ = lookup(server.client());
     }
   }
 

@@ -188,7 +188,7 @@ public final class KvServer implements AutoCloseable {
     PlainText.check(config);
     if (config.storage().isOnDisk()) {
       // A joining server accepts connections long before it opens its database.
-      var unusedFiles = FileDescriptors.PROCESS.databaseFiles();
+      var _ = FileDescriptors.PROCESS.databaseFiles();
       DatabaseProvider.find().checkPath(config.data());
     }
     Security.open(config.security()).close();

@@ -311,30 +311,30 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
   }
 
   private ExitCode report(Exception failure) {
-    if (failure instanceof KvException known) {
-      return report(CommandException.of(known));
-    }
-    if (failure instanceof CommandException known) {
-      if (known.exitCode() != ExitCode.DONE) {
-        shell.note("error: " + known.getMessage());
+    return switch (failure) {
+      case KvException known -> report(CommandException.of(known));
+      case CommandException known -> {
+        explain(known);
+        yield known.exitCode();
       }
-      if (known.getCause() instanceof KvException call) {
-        call.requestId()
-            .ifPresent(id ->
-                shell.note(
-                    "For the outcome of this one write: "
-                        + ShellWords.quote(shell.kv())
-                        + " resolve "
-                        + id));
+      case InterruptedException _ -> {
+        shell.note("interrupted");
+        yield ExitCode.UNKNOWN;
       }
-      return known.exitCode();
+      default -> {
+        shell.note("internal error: " + failure + "; KV_DEBUG=1 shows the stack trace");
+        yield ExitCode.INTERNAL;
+      }
+    };
+  }
+
+  private void explain(CommandException failure) {
+    if (failure.exitCode() != ExitCode.DONE) {
+      shell.note("error: " + failure.getMessage());
     }
-    if (failure instanceof InterruptedException) {
-      shell.note("interrupted");
-      return ExitCode.UNKNOWN;
+    if (failure.getCause() instanceof KvException call) {
+      call.requestId().ifPresent(id -> shell.note("For the outcome of this one write: " + ShellWords.quote(shell.kv()) + " resolve " + id));
     }
-    shell.note("internal error: " + failure + "; KV_DEBUG=1 shows the stack trace");
-    return ExitCode.INTERNAL;
   }
 
   @Override

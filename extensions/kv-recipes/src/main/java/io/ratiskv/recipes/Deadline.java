@@ -22,7 +22,7 @@ final class Deadline {
   private final boolean isStrict;
 
   private Deadline(long nanos, boolean isStrict) {
-    this.nanos = Math.min(Math.max(0, nanos), MAX_NANOS);
+    this.nanos = Math.clamp(nanos, 0, MAX_NANOS);
     this.isStrict = isStrict;
   }
 

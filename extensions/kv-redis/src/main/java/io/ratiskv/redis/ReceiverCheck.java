@@ -57,7 +57,7 @@ final class ReceiverCheck extends ChannelOutboundHandlerAdapter {
   /** Starts the check at the end of the input. A reply must be still to come. */
   void start() {
     long waitedNanos = channel.eventLoop().ticker().nanoTime() - waitStartNanos;
-    pauseNanos = Math.max(MIN_PAUSE_NANOS, Math.min(2 * waitedNanos, MAX_PAUSE_NANOS));
+    pauseNanos = Math.clamp(2 * waitedNanos, MIN_PAUSE_NANOS, MAX_PAUSE_NANOS);
     isRunning = true;
     channel.pipeline().addFirst(this);
   }

@@ -65,7 +65,7 @@ final class RocksSettings implements AutoCloseable {
   RocksSettings(long cacheBytes, boolean creates) {
     // RocksDB allocates the flag on first use, which must precede the compaction that it cancels.
     compaction.setCanceled(false);
-    long shards = Math.max(1, Math.min(64, cacheBytes / MIN_SHARD_BYTES));
+    long shards = Math.clamp(cacheBytes / MIN_SHARD_BYTES, 1, 64);
     int shardBits = Long.numberOfTrailingZeros(Long.highestOneBit(shards));
     cache = new LRUCache(cacheBytes, shardBits, /* strictCapacityLimit= */ false, INDEX_SHARE);
     allowSmallCompactionsOnAFullDisk();

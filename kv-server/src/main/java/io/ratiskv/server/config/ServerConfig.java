@@ -165,7 +165,7 @@ public record ServerConfig(
     long logBytes = snapshots.logBytes();
     return logBytes == SnapshotPolicy.NEVER
         ? MAX_SEGMENT_BYTES
-        : Math.max(MIN_SEGMENT_BYTES, Math.min(MAX_SEGMENT_BYTES, logBytes / 4));
+        : Math.clamp(logBytes / 4, MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES);
   }
 
   /** Builds a {@link ServerConfig}. Each setter sets the record component of the same name. */

@@ -27,6 +27,8 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -49,14 +51,8 @@ public final class DataApi implements HttpData, AutoCloseable {
   private static final int RESERVED_STREAMS = 48;
 
   /** Runs the client's callbacks, which write to the event streams and may block. */
-  private final ThreadPoolExecutor writers =
-      new ThreadPoolExecutor(
-          MAX_STREAMS + RESERVED_STREAMS,
-          MAX_STREAMS + RESERVED_STREAMS,
-          30,
-          TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(),
-          DaemonThreads.named("kv-http-stream"));
+  private final ExecutorService writers =
+      Executors.newThreadPerTaskExecutor(DaemonThreads.virtual("kv-http-stream"));
 
   /** Each holds a value or a page of keys, with its copies. */
   private final ReadMemory plainReads =
@@ -77,7 +73,6 @@ public final class DataApi implements HttpData, AutoCloseable {
    * @param cluster the builder of a client that may access all keys
    */
   public DataApi(KvClientBuilder cluster) {
-    writers.allowCoreThreadTimeOut(true);
     kv = cluster.callbackExecutor(writers).build();
   }
 

@@ -20,7 +20,7 @@ final class ReadMemory {
    * @param timeout how long a read waits for its turn
    */
   ReadMemory(long maxBytes, long readBytes, Duration timeout) {
-    this.limit = (int) Math.max(1, Math.min(Integer.MAX_VALUE, maxBytes / readBytes));
+    this.limit = Math.clamp(maxBytes / readBytes, 1, Integer.MAX_VALUE);
     this.free = new Semaphore(limit, true);
     this.timeout = timeout;
   }

@@ -21,19 +21,14 @@ final class StatusJson {
 
   private static void put(Json json, FieldDescriptor field, Object value) {
     String name = field.getJsonName();
-    if (value instanceof List<?> numbers) {
-      json.put(name, numbers);
-    } else if (field.getType() == FieldDescriptor.Type.FIXED64) {
+    switch (value) {
+      case List<?> numbers -> json.put(name, numbers);
       // A hash needs all 64 bits, and a JavaScript number has 53.
-      json.put(name, String.format("%016x", (Long) value));
-    } else if (value instanceof Number number) {
-      json.put(name, number.longValue());
-    } else if (value instanceof Boolean flag) {
-      json.put(name, flag.booleanValue());
-    } else if (value instanceof EnumValueDescriptor word) {
-      json.put(name, word.getName().toLowerCase(Locale.ROOT));
-    } else {
-      json.put(name, value.toString());
+      case Long hash when field.getType() == FieldDescriptor.Type.FIXED64 -> json.put(name, String.format("%016x", hash));
+      case Number number -> json.put(name, number.longValue());
+      case Boolean flag -> json.put(name, flag.booleanValue());
+      case EnumValueDescriptor word -> json.put(name, word.getName().toLowerCase(Locale.ROOT));
+      default -> json.put(name, value.toString());
     }
   }
 }

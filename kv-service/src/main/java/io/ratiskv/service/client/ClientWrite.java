@@ -131,12 +131,9 @@ record ClientWrite(
                   .setNonce(command.getOpen().getNonce()));
       case Reply.Closed closed ->
           message.setClosed(SessionClosed.newBuilder().setSession(closed.session()));
-      default -> {
-        // A fence is the only other command that a client can send.
-        Reply.Fenced fenced = (Reply.Fenced) reply;
-        message.setFenced(
+      case Reply.Fenced fenced -> message.setFenced(
             Fenced.newBuilder().setSession(fenced.session()).setSequence(fenced.sequence()));
-      }
+      case Reply.Refused _, Reply.Expired _, Reply.Configured _ -> throw new IllegalArgumentException("not the result of a client's command: " + reply);
     }
     return message.build();
   }

@@ -56,7 +56,7 @@ final class KeySample {
   private void remove(int place) {
     keyBytes -= sample.get(place).key().size();
     sample.set(place, sample.getLast());
-    sample.remove(sample.size() - 1);
+    sample.removeLast();
   }
 
   /** Returns whether some events are not in the sample. */

@@ -50,18 +50,20 @@ public final class LoadSample {
 
   /** Counts each key in a reply of a scan, a view or a watch as a read. */
   public synchronized void replied(Client client, ScanRequest request, Object reply) {
-    if (reply instanceof WatchReply watch && watch.getStateCount() + watch.getChangesCount() > 0) {
+    switch (reply) {
+      case WatchReply watch when watch.getStateCount() + watch.getChangesCount() > 0 -> {
       Tally own = tallyOf(client);
       watch.getStateList().forEach(it -> addScanned(own, it));
       watch.getChangesList().forEach(it -> add(own, Event.READ, it.getKey(), it.getValue().size()));
-    } else if (reply instanceof ScanReply scan && scan.getResultsCount() > 0) {
-      read(client, request.getInView().getKeysList(), scan.getResultsList());
-    } else if (reply instanceof ScanReply scan && scan.getEntriesCount() > 0) {
+      }
+      case ScanReply scan when scan.getResultsCount() > 0 -> read(client, request.getInView().getKeysList(), scan.getResultsList());
+      case ScanReply scan when scan.getEntriesCount() > 0 -> {
       Tally own = tallyOf(client);
       scan.getEntriesList().forEach(it -> addScanned(own, it));
-    } else if (reply instanceof ScanReply scan && scan.getDone()) {
+      }
       // A count, or an empty range.
-      add(tallyOf(client), Event.READ, request.getFrom(), 0);
+      case ScanReply scan when scan.getDone() -> add(tallyOf(client), Event.READ, request.getFrom(), 0);
+      default -> {}
     }
   }
 

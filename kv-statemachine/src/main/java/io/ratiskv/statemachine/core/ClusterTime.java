@@ -38,7 +38,7 @@ public record ClusterTime(long millis, long term, long ahead) {
     if (readingTerm != entryTerm) {
       return new ClusterTime(millis, entryTerm, UNKNOWN);
     }
-    long shown = Math.max(0, Math.min(reading, MAX_MILLIS));
+    long shown = Math.clamp(reading, 0, MAX_MILLIS);
     long now = before == UNKNOWN ? Math.max(0, shown - millis) : before;
     return new ClusterTime(Math.max(millis, shown - now), entryTerm, now);
   }

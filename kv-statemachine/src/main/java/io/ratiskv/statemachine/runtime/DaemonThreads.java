@@ -19,6 +19,11 @@ public final class DaemonThreads {
     };
   }
 
+  /** Like {@link #named}, but with virtual threads, for tasks that wait for the network. */
+  public static ThreadFactory virtual(String name) {
+    return Thread.ofVirtual().name(name).uncaughtExceptionHandler((_, cause) -> TaskMonitor.failed(cause)).factory();
+  }
+
   /**
    * Returns a factory of threads that parse requests. An error there, such as a stack overflow,
    * fails only its request, because no input may stop a server.

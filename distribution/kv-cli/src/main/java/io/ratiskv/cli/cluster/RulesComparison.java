@@ -58,6 +58,6 @@ final class RulesComparison {
   }
 
   private static long current(ServerStatus status) {
-    return status.rulesDigests().get(status.rulesDigests().size() - 1);
+    return status.rulesDigests().getLast();
   }
 }

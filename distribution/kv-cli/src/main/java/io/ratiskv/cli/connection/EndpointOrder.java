@@ -95,7 +95,7 @@ record EndpointOrder(
         failures.add(e);
       }
     }
-    KvException last = failures.remove(failures.size() - 1);
+    KvException last = failures.removeLast();
     failures.forEach(e -> notes.accept(CommandException.reason(e)));
     for (Probed each : all) {
       if (each.isBehind(most) && each.appliedIndex() > 0) {
@@ -119,15 +119,12 @@ record EndpointOrder(
   }
 
   private List<Probed> probeAll() {
-    ExecutorService threads = Executors.newCachedThreadPool();
-    try {
+    try (ExecutorService threads = Executors.newCachedThreadPool()) {
       List<CompletableFuture<Probed>> probes =
           endpoints.stream()
               .map(each -> CompletableFuture.supplyAsync(() -> probeOne(each), threads))
               .toList();
       return probes.stream().map(CompletableFuture::join).toList();
-    } finally {
-      threads.shutdownNow();
     }
   }
 

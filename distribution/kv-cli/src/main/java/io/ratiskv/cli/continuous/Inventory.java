@@ -172,7 +172,7 @@ public final class Inventory {
   private void add(Frame frame) {
     Run run = new Run(frame.firstIndex(), new Bound(frame.firstIndex() - 1, 0, 0));
     if (!runs.isEmpty() && frame.firstIndex() <= lastIndex() + 1) {
-      run = runs.remove(runs.size() - 1);
+      run = runs.removeLast();
     }
     Bound last =
         new Bound(

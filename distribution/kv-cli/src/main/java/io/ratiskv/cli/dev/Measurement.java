@@ -109,7 +109,7 @@ final class Measurement {
 
   private void record(Histogram times, long due, long now) {
     if (isMeasured(due)) {
-      times.recordValue(Math.max(0, Math.min(now - due, LONGEST)));
+      times.recordValue(Math.clamp(now - due, 0, LONGEST));
     }
   }
 

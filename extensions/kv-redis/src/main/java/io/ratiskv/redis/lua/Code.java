@@ -265,7 +265,7 @@ final class Code {
   /** Lua's compiler rounds the size of a constructor's list up to four significant bits. */
   private static int roundedSize(int size) {
     int unit = Math.max(1, Integer.highestOneBit(size) / 8);
-    return (size + unit - 1) / unit * unit;
+    return Math.ceilDiv(size, unit) * unit;
   }
 
   /** Returns the table {@code arg} of a function with variable arguments. */

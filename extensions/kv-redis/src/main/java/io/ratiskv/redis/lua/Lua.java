@@ -107,7 +107,7 @@ public final class Lua {
     try {
       return function.call(this, new Arguments(this, arguments));
     } finally {
-      stack.remove(stack.size() - 1);
+      stack.removeLast();
     }
   }
 

@@ -42,12 +42,12 @@ final class Operators {
       return !Lua.isTrue(value);
     } else if (symbol.equals("-")) {
       return arithmetic("__unm", (a, b) -> -a).apply(lua, value, value);
-    } else if (value instanceof String text) {
-      return (double) text.length();
-    } else if (value instanceof LuaTable table) {
-      return (double) lua.length(table, 0);
     }
-    throw lua.error("attempt to get length of a " + Lua.type(value) + " value");
+    return switch (value) {
+      case String text -> (double) text.length();
+      case LuaTable table -> (double) lua.length(table, 0);
+      default -> throw lua.error("attempt to get length of a " + Lua.type(value) + " value");
+    };
   }
 
   /** Computes a power as C does: unlike in Java, 1 to any power and -1 to an infinite one are 1. */

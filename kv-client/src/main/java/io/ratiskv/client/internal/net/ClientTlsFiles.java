@@ -148,7 +148,7 @@ public final class ClientTlsFiles {
     // Unlike a channel, this reader works on an interrupted thread.
     try (BufferedReader lines = new BufferedReader(new FileReader(mappings, ISO_8859_1))) {
       return lines.lines().anyMatch(line -> line.contains("/ld-musl-"));
-    } catch (IOException | UncheckedIOException | SecurityException e) {
+    } catch (IOException | UncheckedIOException e) {
       return false;
     }
   }

@@ -180,7 +180,7 @@ public final class WatchedRanges {
   }
 
   private static long lingeringLimit(long maxBytes) {
-    return Math.max(RELAXED_BYTES, Math.min(MAX_LAG_BYTES, maxBytes / 3));
+    return Math.clamp(maxBytes / 3, RELAXED_BYTES, MAX_LAG_BYTES);
   }
 
   private void trim(RangeHistory range) {
