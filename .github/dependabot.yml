@@ -13,7 +13,7 @@ updates:
       - dependency-name: "org.apache.ratis:*"
       - dependency-name: "io.grpc:*"
       - dependency-name: "com.google.protobuf:*"
-      # Major versions are chosen by hand: two each of Spring Boot, Jackson and JUnit are supported.
+      # Major versions are chosen by hand: two each of Jackson and JUnit are supported.
       - dependency-name: "*"
         update-types: ["version-update:semver-major"]
 

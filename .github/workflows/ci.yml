@@ -31,19 +31,19 @@ jobs:
           DEBIAN_FRONTEND=noninteractive apt-get -qq -y --no-install-recommends install ca-certificates curl git procps unzip
           # The runner's user owns the checkout.
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           # The compatibility tests build the previous release from its commit.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: "25"
       # Debian's Maven is too old, and the gate's scripts need one on the PATH.
       - name: Install the wrapper's Maven
         run: ./mvnw -B --version | sed -n 's|^Maven home: \(.*\)|\1/bin|p' >> "$GITHUB_PATH"
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: |
             /root/.m2/repository
@@ -54,7 +54,7 @@ jobs:
       - if: failure()
         run: .ci/pack-evidence
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: gate-evidence
           path: target/evidence.tar.gz
@@ -69,10 +69,10 @@ jobs:
     timeout-minutes: 30
     steps:
       # A shallow clone and the wrapper, as a new user has them.
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: "25"
@@ -82,7 +82,7 @@ jobs:
       - if: failure() && runner.os == 'Linux'
         run: .ci/pack-evidence
       - if: failure() && runner.os == 'Linux'
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: fast-evidence-${{ matrix.system }}
           path: target/evidence.tar.gz
@@ -92,10 +92,10 @@ jobs:
     runs-on: windows-2025
     timeout-minutes: 20
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-java@v5
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: "25"
