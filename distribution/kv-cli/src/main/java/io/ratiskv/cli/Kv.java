@@ -333,7 +333,13 @@ public final class Kv implements IExecutionExceptionHandler, IParameterException
       shell.note("error: " + failure.getMessage());
     }
     if (failure.getCause() instanceof KvException call) {
-      call.requestId().ifPresent(id -> shell.note("For the outcome of this one write: " + ShellWords.quote(shell.kv()) + " resolve " + id));
+      call.requestId()
+          .ifPresent(id ->
+              shell.note(
+                  "For the outcome of this one write: "
+                      + ShellWords.quote(shell.kv())
+                      + " resolve "
+                      + id));
     }
   }
 

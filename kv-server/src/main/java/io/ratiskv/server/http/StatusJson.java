@@ -24,7 +24,8 @@ final class StatusJson {
     switch (value) {
       case List<?> numbers -> json.put(name, numbers);
       // A hash needs all 64 bits, and a JavaScript number has 53.
-      case Long hash when field.getType() == FieldDescriptor.Type.FIXED64 -> json.put(name, String.format("%016x", hash));
+      case Long hash when field.getType() == FieldDescriptor.Type.FIXED64 ->
+          json.put(name, String.format("%016x", hash));
       case Number number -> json.put(name, number.longValue());
       case Boolean flag -> json.put(name, flag.booleanValue());
       case EnumValueDescriptor word -> json.put(name, word.getName().toLowerCase(Locale.ROOT));

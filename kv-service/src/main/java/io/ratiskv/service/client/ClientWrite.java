@@ -131,9 +131,11 @@ record ClientWrite(
                   .setNonce(command.getOpen().getNonce()));
       case Reply.Closed closed ->
           message.setClosed(SessionClosed.newBuilder().setSession(closed.session()));
-      case Reply.Fenced fenced -> message.setFenced(
-            Fenced.newBuilder().setSession(fenced.session()).setSequence(fenced.sequence()));
-      case Reply.Refused _, Reply.Expired _, Reply.Configured _ -> throw new IllegalArgumentException("not the result of a client's command: " + reply);
+      case Reply.Fenced fenced ->
+          message.setFenced(
+              Fenced.newBuilder().setSession(fenced.session()).setSequence(fenced.sequence()));
+      case Reply.Refused _, Reply.Expired _, Reply.Configured _ ->
+          throw new IllegalArgumentException("not the result of a client's command: " + reply);
     }
     return message.build();
   }

@@ -52,17 +52,21 @@ public final class LoadSample {
   public synchronized void replied(Client client, ScanRequest request, Object reply) {
     switch (reply) {
       case WatchReply watch when watch.getStateCount() + watch.getChangesCount() > 0 -> {
-      Tally own = tallyOf(client);
-      watch.getStateList().forEach(it -> addScanned(own, it));
-      watch.getChangesList().forEach(it -> add(own, Event.READ, it.getKey(), it.getValue().size()));
+        Tally own = tallyOf(client);
+        watch.getStateList().forEach(it -> addScanned(own, it));
+        watch
+            .getChangesList()
+            .forEach(it -> add(own, Event.READ, it.getKey(), it.getValue().size()));
       }
-      case ScanReply scan when scan.getResultsCount() > 0 -> read(client, request.getInView().getKeysList(), scan.getResultsList());
+      case ScanReply scan when scan.getResultsCount() > 0 ->
+          read(client, request.getInView().getKeysList(), scan.getResultsList());
       case ScanReply scan when scan.getEntriesCount() > 0 -> {
-      Tally own = tallyOf(client);
-      scan.getEntriesList().forEach(it -> addScanned(own, it));
+        Tally own = tallyOf(client);
+        scan.getEntriesList().forEach(it -> addScanned(own, it));
       }
       // A count, or an empty range.
-      case ScanReply scan when scan.getDone() -> add(tallyOf(client), Event.READ, request.getFrom(), 0);
+      case ScanReply scan when scan.getDone() ->
+          add(tallyOf(client), Event.READ, request.getFrom(), 0);
       default -> {}
     }
   }

@@ -21,7 +21,10 @@ public final class DaemonThreads {
 
   /** Like {@link #named}, but with virtual threads, for tasks that wait for the network. */
   public static ThreadFactory virtual(String name) {
-    return Thread.ofVirtual().name(name).uncaughtExceptionHandler((_, cause) -> TaskMonitor.failed(cause)).factory();
+    return Thread.ofVirtual()
+        .name(name)
+        .uncaughtExceptionHandler((_, cause) -> TaskMonitor.failed(cause))
+        .factory();
   }
 
   /**

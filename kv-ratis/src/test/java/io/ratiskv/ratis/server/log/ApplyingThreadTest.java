@@ -23,6 +23,13 @@ class ApplyingThreadTest extends ScriptedLeader {
     CompletableFuture<Message> mayApply = new CompletableFuture<>();
     start(
         new BaseStateMachine() {
+          private final PendingTruncations truncations = new PendingTruncations();
+
+          @Override
+          public DataApi data() {
+            return truncations;
+          }
+
           @Override
           public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
             return CompletableFuture.completedFuture(mayApply.join());
