@@ -136,25 +136,7 @@ public record ServerConfig(
         members.stream()
             .map(each -> each.equals(self) ? new Member(otherId, self.client(), self.raft()) : each)
             .toList();
-    return new ServerConfig(
-        cluster,
-        otherId,
-        renamed,
-        joins,
-        autoRejoin,
-        data,
-        snapshots,
-        limits,
-        http,
-        security,
-        ratisAdmin,
-        redis,
-        redisAllowFlush,
-        electionTimeout,
-        listenClient,
-        listenPeer,
-        httpHosts,
-        storage);
+    return new Builder(this, otherId, renamed).create();
   }
 
   /**
@@ -194,6 +176,25 @@ public record ServerConfig(
       this.id = id;
       this.members = members;
       this.data = data;
+    }
+
+    /** Copies a configuration, except for its id and its members. */
+    private Builder(ServerConfig original, String id, List<Member> members) {
+      this(original.cluster, id, members, original.data);
+      joins = original.joins;
+      autoRejoin = original.autoRejoin;
+      snapshots = original.snapshots;
+      limits = original.limits;
+      http = original.http;
+      security = original.security;
+      ratisAdmin = original.ratisAdmin;
+      redis = original.redis;
+      redisAllowFlush = original.redisAllowFlush;
+      electionTimeout = original.electionTimeout;
+      listenClient = original.listenClient;
+      listenPeer = original.listenPeer;
+      httpHosts = original.httpHosts;
+      storage = original.storage;
     }
 
     public Builder joins(boolean value) {
@@ -276,6 +277,11 @@ public record ServerConfig(
           !autoRejoin || id.length() <= MAX_REJOINING_ID,
           "auto-rejoin extends the ID, so it requires an ID of at most %d characters, got %s"
               .formatted(MAX_REJOINING_ID, id));
+      return create();
+    }
+
+    /** Skips the limit on the id's length, which the id of a rejoin may exceed. */
+    private ServerConfig create() {
       return new ServerConfig(
           cluster,
           id,
