@@ -7,13 +7,9 @@ import io.ratiskv.ratis.Peer;
 import io.ratiskv.server.config.Member;
 import io.ratiskv.server.config.ServerConfig;
 import io.ratiskv.service.security.Security;
-import io.ratiskv.statemachine.runtime.DaemonThreads;
-import io.ratiskv.statemachine.runtime.TaskMonitor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 
 /**
@@ -71,21 +67,14 @@ public final class CopyCheck {
    * a moved cluster does not say where that would be: it has the addresses from before the move.
    */
   private static Optional<String> findThroughOthers(ServerConfig config, PeerAdminClient cluster) {
-    List<Member> others =
-        config.members().stream().filter(member -> !member.equals(config.self())).toList();
     // A member that hangs must not delay the replies. After a rejoin, only its address matches.
     List<String> except = new ArrayList<>(ServersSetting.others(config));
+    List<Member> others = config.others();
     others.forEach(member -> except.add(member.client().toString()));
-    Executor threads = DaemonThreads.pool("kv-copy-check", config.members().size());
-    List<CompletableFuture<MemberStatuses>> replies =
-        others.stream()
-            .map(member ->
-                TaskMonitor.supplyAsync(
-                        () -> cluster.memberStatuses(member.client().toString(), except), threads)
-                    .exceptionally(failure -> MemberStatuses.getDefaultInstance()))
-            .toList();
-    return replies.stream()
-        .flatMap(reply -> reply.join().getMembersList().stream())
+    return PeerAdminClient.askOthers(
+            config, member -> cluster.memberStatuses(member.client().toString(), except))
+        .stream()
+        .flatMap(reply -> reply.getMembersList().stream())
         .filter(member -> member.getStatus().getServer().equals(config.id()))
         .map(MemberStatuses.Member::getEndpoint)
         .findFirst();

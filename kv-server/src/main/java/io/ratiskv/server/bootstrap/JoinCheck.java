@@ -1,14 +1,17 @@
 package io.ratiskv.server.bootstrap;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.joining;
+import static java.util.stream.Collectors.mapping;
+
 import io.ratiskv.protocol.v1.BootstrapState;
 import io.ratiskv.ratis.storage.DataDirectoryException;
+import io.ratiskv.server.config.Member;
 import io.ratiskv.server.config.ServerConfig;
-import io.ratiskv.statemachine.runtime.DaemonThreads;
-import io.ratiskv.statemachine.runtime.TaskMonitor;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 
 /**
@@ -19,8 +22,11 @@ import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
  * The check therefore asks them concurrently, and relies only on those that respond.
  */
 final class JoinCheck {
-  /** A configured server that is a member of a cluster with this server's cluster name. */
-  private record Reply(String endpoint, long epoch) {}
+  private record Reply(Member server, BootstrapState state) {
+    long epoch() {
+      return state.getEpoch();
+    }
+  }
 
   private final ServerConfig config;
   private final PeerAdminClient peers;
@@ -48,40 +54,54 @@ final class JoinCheck {
     }
     List<Reply> led = replies.stream().filter(this::hasLeader).toList();
     if (led.isEmpty() || led.stream().anyMatch(others::contains)) {
-      throw DataDirectoryException.unusable(
-          String.format(
-              "--join: %s has the data of epoch %d, but the server at %s belongs to epoch %d, so a"
-                  + " restore, a fork or a new cluster separates them. Nothing was changed. To join"
-                  + " that server's cluster, move this data elsewhere. To return to the cluster of"
-                  + " this data, start without --join",
-              config.data(), epoch, others.get(0).endpoint(), others.get(0).epoch()));
+      throw DataDirectoryException.unusable(refusal(epoch, replies, led));
     }
   }
 
+  /** Returns the servers that respond as members of a cluster with this server's cluster name. */
   private List<Reply> askAll() {
-    Executor threads = DaemonThreads.pool("kv-join-check", config.members().size());
-    List<CompletableFuture<Optional<Reply>>> calls =
-        config.members().stream()
-            .filter(member -> !member.equals(config.self()))
-            .map(member -> TaskMonitor.supplyAsync(() -> ask(member.client().toString()), threads))
-            .toList();
-    return calls.stream().flatMap(call -> call.join().stream()).toList();
+    return PeerAdminClient.askOthers(
+            config, server -> new Reply(server, peers.bootstrapState(server.client().toString())))
+        .stream()
+        .filter(reply ->
+            reply.state().getMember() && reply.state().getCluster().equals(config.cluster()))
+        .toList();
   }
 
-  private Optional<Reply> ask(String endpoint) {
-    try {
-      BootstrapState state = peers.bootstrapState(endpoint);
-      return state.getMember() && state.getCluster().equals(config.cluster())
-          ? Optional.of(new Reply(endpoint, state.getEpoch()))
-          : Optional.empty();
-    } catch (StatusRuntimeException e) {
-      return Optional.empty();
-    }
+  /** This server cannot tell which epoch is current, so the remedy that keeps its data is first. */
+  private String refusal(long epoch, List<Reply> replies, List<Reply> led) {
+    Reply own = new Reply(config.self(), BootstrapState.newBuilder().setEpoch(epoch).build());
+    Map<Long, String> serversByEpoch =
+        Stream.concat(Stream.of(own), replies.stream())
+            .collect(
+                groupingBy(
+                    Reply::epoch,
+                    LinkedHashMap::new,
+                    mapping(reply -> describe(reply, led.contains(reply)), joining(", "))));
+    String epochs =
+        serversByEpoch.entrySet().stream()
+            .map(each -> "Epoch " + Long.toUnsignedString(each.getKey()) + ": " + each.getValue())
+            .collect(joining(". "));
+    return String.format(
+        "--join: %s has the data of epoch %s, but a restore, a fork or a new cluster separates the"
+            + " servers that respond. %s. Nothing was changed. If this data is current, keep it:"
+            + " stop the servers of every other epoch, remove them from the servers setting, or"
+            + " start without --join. Only if this data is outdated, move it elsewhere to join the"
+            + " other cluster",
+        config.data(), Long.toUnsignedString(epoch), epochs);
+  }
+
+  private String describe(Reply reply, boolean hasLeader) {
+    Member server = reply.server();
+    return server.equals(config.self())
+        ? server.id() + " (this server)"
+        : "%s at %s (%s)"
+            .formatted(server.id(), server.client(), hasLeader ? "has a leader" : "no leader");
   }
 
   private boolean hasLeader(Reply reply) {
     try {
-      return !peers.status(reply.endpoint()).getLeader().isEmpty();
+      return !peers.status(reply.server().client().toString()).getLeader().isEmpty();
     } catch (StatusRuntimeException e) {
       return false;
     }

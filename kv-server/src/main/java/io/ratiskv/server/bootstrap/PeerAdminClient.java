@@ -14,6 +14,7 @@ import io.ratiskv.protocol.v1.MemberStatuses;
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.ratis.ConnectionFailures;
 import io.ratiskv.ratis.Waiting;
+import io.ratiskv.server.config.Member;
 import io.ratiskv.server.config.ServerConfig;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.statemachine.core.MemoryShare;
@@ -30,6 +31,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -67,6 +71,29 @@ public final class PeerAdminClient {
   /** Returns a client whose calls fail unless they reach this cluster. */
   public PeerAdminClient of(ClusterIdentity expected) {
     return new PeerAdminClient(tls, expected);
+  }
+
+  /**
+   * Makes a call to all other configured servers concurrently, so that silent ones share one
+   * timeout. Returns the results of the calls that did not fail, in the order of the settings.
+   */
+  static <R> List<R> askOthers(ServerConfig config, Function<Member, R> call) {
+    try (ExecutorService threads =
+        Executors.newThreadPerTaskExecutor(DaemonThreads.named("kv-ask-servers"))) {
+      List<CompletableFuture<Optional<R>>> replies =
+          config.others().stream()
+              .map(member -> TaskMonitor.supplyAsync(() -> attempt(call, member), threads))
+              .toList();
+      return replies.stream().flatMap(reply -> reply.join().stream()).toList();
+    }
+  }
+
+  private static <R> Optional<R> attempt(Function<Member, R> call, Member member) {
+    try {
+      return Optional.of(call.apply(member));
+    } catch (StatusRuntimeException e) {
+      return Optional.empty();
+    }
   }
 
   /** Returns a server's bootstrap state. Throws like {@link #status}. */
@@ -221,9 +248,7 @@ public final class PeerAdminClient {
     // Maps each candidate to the cluster epoch that it must have; 0 for any. A leader address that
     // a peer reports may belong to a different cluster when it is resolved on this host.
     Map<String, Long> endpoints = new LinkedHashMap<>();
-    config.members().stream()
-        .filter(member -> !member.equals(config.self()))
-        .forEach(member -> endpoints.put(member.client().toString(), cluster.epoch()));
+    config.others().forEach(member -> endpoints.put(member.client().toString(), cluster.epoch()));
     known.stream()
         .filter(each -> !each.isEmpty())
         .forEach(each -> endpoints.put(each, cluster.epoch()));

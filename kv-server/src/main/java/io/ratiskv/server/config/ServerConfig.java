@@ -119,6 +119,12 @@ public record ServerConfig(
     return members.get(ids.indexOf(MemberNames.find(id, ids).orElseThrow()));
   }
 
+  /** Returns the members except this server. */
+  public List<Member> others() {
+    Member self = self();
+    return members.stream().filter(member -> !member.equals(self)).toList();
+  }
+
   /** Returns the address that the client port binds to. */
   public Member.Endpoint clientListener() {
     return listenClient == null ? self().client() : listenClient;

@@ -64,6 +64,24 @@ class JoinCheckTest {
   }
 
   @Test
+  void theRefusalListsTheServersOfEachEpochAndStartsWithTheRemediesThatKeepTheData() {
+    n2.state = member("c", OTHER);
+    n2.leader = "n2";
+    n3.state = member("c", OWN);
+
+    await()
+        .untilAsserted(() ->
+            assertThatThrownBy(this::start)
+                .message()
+                .containsSubsequence(
+                    "Epoch 7: n1 (this server), n3 at " + n3.member.client() + " (no leader).",
+                    "Epoch 8: n2 at " + n2.member.client() + " (has a leader).",
+                    "stop the servers of every other epoch",
+                    "start without --join",
+                    "Only if this data is outdated, move it"));
+  }
+
+  @Test
   void aMemberRestartsWithItsCluster() {
     n2.state = member("c", OWN);
     n3.state = member("c", OWN);
@@ -108,7 +126,7 @@ class JoinCheckTest {
     await()
         .untilAsserted(() ->
             assertThatThrownBy(this::start)
-                .hasMessageContainingAll("epoch 7", n3.member.client() + " belongs to epoch 8")
+                .hasMessageContainingAll("data of epoch 7", "Epoch 8: n3 at " + n3.member.client())
                 .isInstanceOfSatisfying(
                     DataDirectoryException.class,
                     e -> assertThat(e.isDataLost()).as("would rejoin").isFalse()));
