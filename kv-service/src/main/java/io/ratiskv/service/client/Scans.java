@@ -262,11 +262,12 @@ public final class Scans extends RangeCalls<Scans.Scan> {
 
     /** Returns a throttle that allows {@code shares} times the usual work. */
     static Pace ofThisMachine(int shares) {
-      return new Pace(
-          shares,
-          Runtime.getRuntime().availableProcessors(),
-          ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)::getCpuLoad,
-          System::nanoTime);
+      // A runtime from jlink may lack the module. The machine then counts as busy.
+      DoubleSupplier load =
+          ModuleLayer.boot().findModule("jdk.management").isPresent()
+              ? ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)::getCpuLoad
+              : () -> 1;
+      return new Pace(shares, Runtime.getRuntime().availableProcessors(), load, System::nanoTime);
     }
 
     /**
