@@ -13,7 +13,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.Collection;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
@@ -44,7 +45,7 @@ public final class DefaultDataLimit implements AutoCloseable {
   private final Path file;
   private final Supplier<DiskUsage.Sizes> disk;
   private final LongSupplier setAsideBytes;
-  private final Supplier<List<Optional<BootstrapState>>> others;
+  private final Supplier<Map<String, Optional<BootstrapState>>> others;
   private final LongConsumer listener;
   private final boolean isDerived;
   private final TaskThread polling = new TaskThread("kv-data-limit");
@@ -73,8 +74,7 @@ public final class DefaultDataLimit implements AutoCloseable {
    *     never start, so the limit begins at this server's own, and falls as others respond
    * @param setAsideBytes measures the data from before a rejoin. Its space counts as available, or
    *     a rejoin would lower the limit below the data that the cluster already has
-   * @param others asks the other members, with an empty element for each that does not respond; may
-   *     block for seconds
+   * @param others asks the other members, and returns their states by id. The state of one that does not respond is empty. May block for seconds
    * @param listener receives the limit that is in effect, in bytes
    */
   public DefaultDataLimit(
@@ -83,7 +83,7 @@ public final class DefaultDataLimit implements AutoCloseable {
       boolean isRestored,
       Supplier<DiskUsage.Sizes> disk,
       LongSupplier setAsideBytes,
-      Supplier<List<Optional<BootstrapState>>> others,
+      Supplier<Map<String, Optional<BootstrapState>>> others,
       LongConsumer listener) {
     this.limits = limits;
     this.file = file;
@@ -153,9 +153,9 @@ public final class DefaultDataLimit implements AutoCloseable {
   }
 
   void update() {
-    List<Optional<BootstrapState>> replies = others.get();
+    Map<String, Optional<BootstrapState>> replies = others.get();
     if (isDerived) {
-      deriveFromDisks(replies);
+      deriveFromDisks(replies.values());
     }
     synchronized (this) {
       heaps.update(replies);
@@ -163,7 +163,7 @@ public final class DefaultDataLimit implements AutoCloseable {
     }
   }
 
-  private void deriveFromDisks(List<Optional<BootstrapState>> replies) {
+  private void deriveFromDisks(Collection<Optional<BootstrapState>> replies) {
     measure();
     long least = ownBytes;
     long learned = clusterBytes == UNKNOWN ? Long.MAX_VALUE : clusterBytes;

@@ -2,7 +2,6 @@ package io.ratiskv.server.admin;
 
 import io.ratiskv.protocol.v1.BootstrapState;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.slf4j.Logger;
@@ -32,14 +31,10 @@ final class MemberHeaps {
     return ownBytes;
   }
 
-  /** Records the replies of the other members, with an empty element for each that is silent. */
-  void update(List<Optional<BootstrapState>> replies) {
-    if (replies.stream().allMatch(Optional::isPresent)) {
-      others.clear();
-    }
-    replies.stream()
-        .flatMap(Optional::stream)
-        .forEach(reply -> others.put(reply.getServer(), reply.getHeapDataLimit()));
+  /** Records the replies of all other members, by id. That of a silent member is empty. */
+  void update(Map<String, Optional<BootstrapState>> replies) {
+    others.keySet().retainAll(replies.keySet());
+    replies.forEach((id, reply) -> reply.ifPresent(state -> others.put(id, state.getHeapDataLimit())));
   }
 
   /** Returns as much of a limit as all members can hold, in bytes. */

@@ -24,7 +24,6 @@ import io.ratiskv.statemachine.snapshot.DataHeap;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -117,14 +116,14 @@ public final class PeerAdminClient {
   }
 
   /**
-   * Returns the bootstrap states of all members but {@code self}. An element is empty if that
+   * Returns the bootstrap states of all members but {@code self}, by id. A state is empty if that
    * member does not respond, has not started yet, or a different server responds at its address.
    *
    * @param endpoints the members' client endpoints, by id
    */
-  public List<Optional<BootstrapState>> otherStates(
+  public Map<String, Optional<BootstrapState>> otherStates(
       BootstrapState self, Map<String, String> endpoints) {
-    List<Optional<BootstrapState>> states = new ArrayList<>();
+    Map<String, Optional<BootstrapState>> states = new LinkedHashMap<>();
     for (Map.Entry<String, String> member : endpoints.entrySet()) {
       if (member.getKey().equals(self.getServer())) {
         continue;
@@ -136,9 +135,9 @@ public final class PeerAdminClient {
             reply.getMembersCount() == 0
                 && reply.getCluster().equals(self.getCluster())
                 && reply.getServer().equals(member.getKey());
-        states.add(isThatMember ? Optional.of(reply) : Optional.empty());
+        states.put(member.getKey(), isThatMember ? Optional.of(reply) : Optional.empty());
       } catch (StatusRuntimeException e) {
-        states.add(Optional.empty());
+        states.put(member.getKey(), Optional.empty());
       }
     }
     return states;

@@ -1,5 +1,6 @@
 package io.ratiskv.server.admin;
 
+import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.BootstrapState;
@@ -12,6 +13,7 @@ import io.ratiskv.statemachine.snapshot.StorageConfig.Engine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,7 +29,7 @@ class DefaultDataLimitTest {
   private final Server n1 = new Server("n1", 31 * GIB);
   private final Server n2 = new Server("n2", 61 * GIB);
   private final Server n3 = new Server("n3", 91 * GIB);
-  private final List<Server> servers = List.of(n1, n2, n3);
+  private final List<Server> servers = new ArrayList<>(List.of(n1, n2, n3));
 
   private final class Server {
     final String id;
@@ -57,7 +59,7 @@ class DefaultDataLimitTest {
               isRestored,
               () -> new DiskUsage.Sizes(0, free, capacity, status, SnapshotSpace.AMPLE),
               () -> setAside,
-              () -> servers.stream().filter(each -> !each.id.equals(id)).map(Server::ask).toList(),
+              () -> servers.stream().filter(each -> !each.id.equals(id)).collect(toMap(each -> each.id, Server::ask)),
               bytes -> derived = bytes);
     }
 
@@ -198,6 +200,20 @@ class DefaultDataLimitTest {
 
     n3.stop();
     startInMemory(n2, 7 * GIB);
+    assertThat(update(n1)).containsOnly(5L);
+  }
+
+  @Test
+  void theHeapOfARemovedMemberStopsCountingEvenWhileAnotherMemberIsDown() {
+    startInMemory(n1, 9 * GIB);
+    startInMemory(n2, 2 * GIB);
+    startInMemory(n3, 5 * GIB);
+    assertThat(update(n1)).containsOnly(2L);
+
+    n3.stop();
+    n2.stop();
+    servers.remove(n2);
+
     assertThat(update(n1)).containsOnly(5L);
   }
 
