@@ -188,6 +188,20 @@ class KvMemberTest {
 
   @Slow
   @Test
+  void aNewMemberOnANetworkAlsoWaitsForThePermissionToCreateTheCluster() throws Exception {
+    // Nothing connects to a peer port before the cluster exists.
+    String onNetwork = "n2=127.0.0.1:" + FreePorts.next() + "/192.0.2.1:7101";
+    KvMember member = start("n1", members("n1") + "," + onNetwork);
+    await().atMost(TIMEOUT).until(member::status, status -> status.contains("'kv init' has run"));
+
+    Files.createFile(directory.resolve("n1").resolve("init"));
+
+    await().atMost(TIMEOUT).until(member::status, status -> !status.contains("kv init"));
+    assertThat(member.status()).contains("waits for n2");
+  }
+
+  @Slow
+  @Test
   void aMemberRejoinsAndRecoversTheDataAfterLosingItsDataDirectory() throws Exception {
     String members = members("n1", "n2", "n3");
     start("n1", members);

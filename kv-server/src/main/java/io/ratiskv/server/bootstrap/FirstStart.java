@@ -14,7 +14,6 @@ import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.ratis.storage.InitPermission;
 import io.ratiskv.ratis.storage.NewCluster;
-import io.ratiskv.server.config.Deployment;
 import io.ratiskv.server.config.Member;
 import io.ratiskv.server.config.RatisMapping;
 import io.ratiskv.server.config.ServerConfig;
@@ -57,7 +56,7 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
  * incarnation, or none, this server has lost its data. An unreachable peer might be such a member,
  * so a new cluster cannot start without it.
  *
- * <p>If all servers are new, their volumes may only be missing. So a standalone server on a network
+ * <p>If all servers are new, their volumes may only be missing. So a server on a network
  * creates the cluster only with an {@link InitPermission}. Its peers then find it as a member.
  */
 public final class FirstStart {
@@ -94,7 +93,7 @@ public final class FirstStart {
 
   /**
    * Blocks until the server is a member, or is ready to be added as one. Waits for all servers of a
-   * new cluster, and for {@code kv init} if the deployment needs it. A server that joins a cluster
+   * new cluster, and for {@code kv init} if it is on a network. A server that joins a cluster
    * waits for the leader instead. Interrupting the thread aborts the wait. A server that is already
    * a member does not wait, except for the {@link JoinCheck}.
    *
@@ -107,7 +106,6 @@ public final class FirstStart {
    */
   public static void run(
       ServerConfig configured,
-      Deployment deployment,
       DataDirectory directory,
       Security security,
       Consumer<String> status)
@@ -139,7 +137,7 @@ public final class FirstStart {
       try {
         member =
             incarnation.asInitialMember(
-                start.await(needsInit(config, deployment), security, status));
+                start.await(needsInit(config), security, status));
       } catch (MemberDataLostException e) {
         // The cluster exists, and its leader may know a more precise reason.
         Optional<PeerAdminClient.Leader> leader = peers.awaitLeader(config, Duration.ZERO, s -> {});
@@ -154,10 +152,9 @@ public final class FirstStart {
   }
 
   /** Returns whether the server may create a cluster only with an {@link InitPermission}. */
-  static boolean needsInit(ServerConfig config, Deployment deployment) {
-    return deployment != Deployment.EMBEDDED
-        && !config.members().stream()
-            .allMatch(member -> member.client().isLoopback() && member.raft().isLoopback());
+  static boolean needsInit(ServerConfig config) {
+    return !config.members().stream()
+        .allMatch(member -> member.client().isLoopback() && member.raft().isLoopback());
   }
 
   /** Returns the bootstrap state that a server reports to its peers. */
@@ -247,7 +244,8 @@ public final class FirstStart {
     return String.format(
         "no server of the cluster %s has data, so %s waits. If the cluster had data, stop its"
             + " servers, and mount their volumes or restore a backup. To create a new, empty"
-            + " cluster, run this once, on this host: kv init --data %s",
+            + " cluster, create the empty file 'init' in this server's data directory, or run this"
+            + " once, on this host: kv init --data %s",
         config.cluster(), config.id(), ShellQuoting.quote(config.data().toString()));
   }
 
@@ -266,10 +264,7 @@ public final class FirstStart {
    */
   Map<String, String> ask(Map<String, String> incarnations) throws IOException {
     Map<String, String> missing = new TreeMap<>();
-    for (Member peer : config.members()) {
-      if (peer.id().equals(config.id())) {
-        continue;
-      }
+    for (Member peer : config.others()) {
       BootstrapState reply;
       try {
         reply = fetchState.apply(peer.client().toString());

@@ -1,11 +1,11 @@
 package io.ratiskv.server.config;
 
-/** How a server is run, which decides what its start requires. */
+/** How a server is run, which decides what it serves and what its start requires. */
 public enum Deployment {
-  /** By an operator. A new cluster waits for {@code kv init}, unless it is all on loopback. */
+  /** By an operator. */
   STANDALONE,
 
-  /** Inside an application or a test. A new cluster starts once all of its servers run. */
+  /** Inside an application or a test. Its HTTP port serves no keys. */
   EMBEDDED,
 
   /**

@@ -12,7 +12,6 @@ import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.ratis.storage.InitPermission;
 import io.ratiskv.server.KvServer;
-import io.ratiskv.server.config.Deployment;
 import io.ratiskv.server.config.Member;
 import io.ratiskv.server.config.ServerConfig;
 import io.ratiskv.service.security.Security;
@@ -54,17 +53,15 @@ class InitTest {
 
   @ParameterizedTest
   @CsvSource({
-    "STANDALONE, n2=localhost:2/[::1]:3, false",
-    "STANDALONE, n2=127.0.0.1:2/192.0.2.1:3, true",
-    "STANDALONE, n2=192.0.2.1:2/127.0.0.1:3, true",
-    "STANDALONE, n2=0.0.0.0:2, true",
+    "n2=localhost:2/[::1]:3, false",
+    "n2=127.0.0.1:2/192.0.2.1:3, true",
+    "n2=192.0.2.1:2/127.0.0.1:3, true",
+    "n2=0.0.0.0:2, true",
     // This address is invalid, so it stays unresolved without a DNS query.
-    "STANDALONE, n2=[1:2]:2, true",
-    "EMBEDDED, n2=192.0.2.1:2, false"
+    "n2=[1:2]:2, true"
   })
-  void anyAddressThatIsNotLoopbackMakesAStandaloneServerNeedInit(
-      Deployment deployment, String other, boolean needsInit) {
-    assertThat(FirstStart.needsInit(config(onLoopback, Member.parse(other)), deployment))
+  void anyAddressThatIsNotLoopbackMakesAServerNeedInit(String other, boolean needsInit) {
+    assertThat(FirstStart.needsInit(config(onLoopback, Member.parse(other))))
         .isEqualTo(needsInit);
   }
 
@@ -184,13 +181,13 @@ class InitTest {
     return thread.submit(() -> {
       try (Security security = Security.open(config.security());
           DataDirectory data = DataDirectory.open(directory, ServersSetting.identity(config))) {
-        FirstStart.run(config, Deployment.STANDALONE, data, security, line -> status = line);
+        FirstStart.run(config, data, security, line -> status = line);
         return data.incarnation();
       }
     });
   }
 
   private static void start(ServerConfig config) throws IOException {
-    KvServer.start(config, Deployment.STANDALONE, (reason, message, cause) -> {}).close();
+    KvServer.start(config, (reason, message, cause) -> {}).close();
   }
 }

@@ -9,7 +9,6 @@ import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.v1.BootstrapState;
 import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.DataDirectoryException;
-import io.ratiskv.server.config.Deployment;
 import io.ratiskv.server.config.Member;
 import io.ratiskv.server.config.ServerConfig;
 import io.ratiskv.service.security.Security;
@@ -145,7 +144,7 @@ class JoinCheckTest {
     try (Security security = Security.open(config.security());
         DataDirectory data = DataDirectory.open(directory, ServersSetting.identity(config))) {
       data.update(data.incarnation().asJoined(OWN));
-      FirstStart.run(config, Deployment.STANDALONE, data, security, status -> {});
+      FirstStart.run(config, data, security, status -> {});
     }
   }
 

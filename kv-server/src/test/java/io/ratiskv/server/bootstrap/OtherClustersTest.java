@@ -20,7 +20,6 @@ import io.ratiskv.ratis.server.FormerCluster;
 import io.ratiskv.ratis.server.FormerCluster.Verdict;
 import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.ratis.storage.Incarnation;
-import io.ratiskv.server.config.Deployment;
 import io.ratiskv.server.config.Member;
 import io.ratiskv.server.config.RatisMapping;
 import io.ratiskv.server.config.ServerConfig;
@@ -155,7 +154,7 @@ class OtherClustersTest {
     dataBytes = MemoryShare.HEAP_BYTES + 1;
     try (DataDirectory data = DataDirectory.open(directory, new ServerIdentity("prod", "n2"))) {
       assertThatThrownBy(
-              () -> FirstStart.run(joining, Deployment.STANDALONE, data, security, status -> {}))
+              () -> FirstStart.run(joining, data, security, status -> {}))
           .hasMessageContaining("needs a heap of");
       assertThat(data.incarnation().isMember()).isFalse();
     }
@@ -171,7 +170,7 @@ class OtherClustersTest {
     try (DataDirectory data =
         DataDirectory.open(directory, new ServerIdentity("prod", "n2-0123abcd"))) {
       assertThatThrownBy(
-              () -> FirstStart.run(joining, Deployment.STANDALONE, data, security, status -> {}))
+              () -> FirstStart.run(joining, data, security, status -> {}))
           .hasMessageContaining("was a member of the cluster before");
     }
   }
@@ -186,7 +185,7 @@ class OtherClustersTest {
             .build();
     try (DataDirectory data = DataDirectory.open(directory, ServersSetting.identity(joining))) {
       assertThatThrownBy(
-              () -> FirstStart.run(joining, Deployment.STANDALONE, data, security, status -> {}))
+              () -> FirstStart.run(joining, data, security, status -> {}))
           .isInstanceOf(MemberDataLostException.class)
           .hasMessageContaining("n2-2 is already a member");
     }
@@ -289,7 +288,7 @@ class OtherClustersTest {
         ServerConfig.builder("prod", "n2", List.of(config.self()), directory).build();
     Rejoin rejoin = Rejoin.automatic(config, security, status -> {});
     try (DataDirectory data = DataDirectory.open(directory, new ServerIdentity("prod", "n2"))) {
-      FirstStart.run(alone, Deployment.STANDALONE, data, security, status -> {});
+      FirstStart.run(alone, data, security, status -> {});
       long epoch = data.incarnation().epoch();
       members = list(epoch, "n1", "n2-0123abcd");
       await()
