@@ -51,6 +51,7 @@ def our_server(store, i, data):
     servers = ",".join(f"n{n}={host}:{args.port + n}/{PEERS[n]}" for n in range(3))
     tls = [f"--{port}tls-{kind}={PKI / file}" for port in ("", "peer-")
            for kind, file in (("ca", "ca.crt"), ("cert", "server.crt"), ("key", "server.key"))]
+    tls.append(f"--access-rules={PKI / 'access-rules'}")
     tls.append(f"--max-clients-per-principal={max(1000, 4 * args.clients)}")
     tls.append(f"--max-connections={max(10_000, 2 * args.clients)}")
     return [store / "bin/kv", "server", f"--id=n{i}", f"--servers={servers}", f"--data={data}",
@@ -158,6 +159,7 @@ def measure(store, work, stack):
 
 
 PKI.mkdir(parents=True, exist_ok=True)
+(PKI / "access-rules").write_text("client/* read,write *\nread-only/* read *\n")
 (PKI / "server.crt").unlink(missing_ok=True)  # That of an earlier run may lack a name.
 issue("ca")
 issue("server", "subjectAltName=DNS:localhost,DNS:kv.test,IP:127.0.0.1,URI:ratiskv:peer/server")

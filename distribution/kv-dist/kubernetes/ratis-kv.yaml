@@ -102,6 +102,7 @@ spec:
             - {name: KV_PEER_TLS_CERT, value: /tls/peer-$(POD_NAME).crt}
             - {name: KV_PEER_TLS_KEY, value: /tls/peer-$(POD_NAME).key}
             - {name: KV_PEER_TLS_CA, value: /tls/ca.crt}
+            - {name: KV_ACCESS_RULES, value: /rules/access-rules}
             - {name: KV_LOG_JSON, value: "true"}
             # For kubectl exec kv-0 -- kv status.
             - name: KV_ENDPOINTS
@@ -134,10 +135,14 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: tls, mountPath: /tls}
+            - {name: rules, mountPath: /rules}
       volumes:
         - name: tls
           # Readable through fsGroup. A server rejects a world-readable private key.
           secret: {secretName: kv-tls, defaultMode: 0440}
+        - name: rules
+          # Not defined in this file, so that applying it never replaces your rules with a default.
+          configMap: {name: kv-rules}
   volumeClaimTemplates:
     - metadata:
         name: data

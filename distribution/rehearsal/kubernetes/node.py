@@ -50,6 +50,10 @@ def prepare_volume(volume: Any, home: Path, group: int) -> Path:
         for name, content in get("secret " + volume["secret"]["secretName"])["data"].items():
             (path / name).write_bytes(base64.b64decode(content))
             (path / name).chmod(volume["secret"]["defaultMode"])
+    if "configMap" in volume:
+        for name, content in get("configmap " + volume["configMap"]["name"])["data"].items():
+            (path / name).write_text(content)
+            (path / name).chmod(volume["configMap"]["defaultMode"])
     sh(f"chgrp -R {group} {path}")
     return path
 

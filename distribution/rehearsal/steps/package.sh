@@ -11,7 +11,7 @@ set_up() {
     KV_CONFIG=/dev/null kv shell <<< $'certificate peer n1 localhost 127.0.0.1 192.0.2.1\ncertificate admin alice\ncertificate admin backup'
   fi
   echo '<!-- edited -->' >> /etc/ratis-kv/logback.xml
-  follow debian-package 'Setting up a server'
+  for n in 1 2; do follow debian-package 'Setting up a server' "$n"; done
 }
 
 waits_for_init() {
@@ -22,7 +22,7 @@ purge() {
   follow debian-package 'Removing the package'
   fails inactive systemctl is-active ratis-kv ratis-kv-backup
   [[ ! -e /usr/share/ratis-kv && ! -e /var/cache/ratis-kv && -d /var/lib/ratis-kv/raft ]]
-  prints '^$' find /etc/ratis-kv -maxdepth 1 -type f ! -name 'backup.*'
+  prints '^$' find /etc/ratis-kv -maxdepth 1 -type f ! -name 'backup.*' ! -name access-rules
   rm -r /etc/ratis-kv /var/lib/ratis-kv
 }
 
@@ -82,6 +82,12 @@ compgen -G '/var/lib/ratis-kv-old-*/raft'
 kv put greeting continued
 eventually prints continued kv export greeting --backup "$(cut -d = -f 2 /etc/ratis-kv/backup.env)"
 prints saved kv export greeting --backup /var/lib/ratis-kv-backup
+
+: 'A server without its access rules does not start.'
+sed --in-place 's/^access-rules/#&/' /etc/ratis-kv/kv.properties
+systemctl restart ratis-kv
+eventually prints 'requires --access-rules' journalctl -u ratis-kv -n 10
+sed --in-place 's/^#access-rules/access-rules/' /etc/ratis-kv/kv.properties
 
 : 'A key that the service cannot read is reported as such.'
 chown root /etc/ratis-kv/tls/server.key

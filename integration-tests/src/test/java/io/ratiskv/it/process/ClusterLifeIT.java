@@ -9,6 +9,7 @@ import io.ratiskv.it.Eventually;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.testing.BeforeRelease;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -159,7 +160,8 @@ class ClusterLifeIT {
     }
   }
 
-  private void turnOnTls() {
+  private void turnOnTls() throws IOException {
+    Files.writeString(folder.resolve("access-rules"), "client/* read,write *\n");
     hasTls = true;
     operator.put("KV_TLS_CA", file("ca.crt"));
     operator.put("KV_TLS_CERT", file("admin-alice.crt"));
@@ -194,6 +196,9 @@ class ClusterLifeIT {
               own + ".key",
               port + "-ca",
               file("ca.crt")));
+    }
+    if (hasTls) {
+      words.addAll(List.of("--access-rules", file("access-rules")));
     }
     server.start(KvProgram.command(KvProgram.classPath(), words), Set.of());
   }

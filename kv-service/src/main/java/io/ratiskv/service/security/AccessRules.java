@@ -5,6 +5,7 @@ import static java.util.stream.Collectors.joining;
 
 import io.ratiskv.protocol.TypedText;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -43,9 +44,17 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 public final class AccessRules {
   private static final int MAX_RULES = 10_000;
 
-  /** The default rules: clients may read and write all keys; read-only clients may read them. */
-  public static final AccessRules OPEN =
-      parse(List.of("client/* read,write *", "read-only/* read *"));
+  private static final List<String> OPEN_LINES =
+      List.of("client/* read,write *", "read-only/* read *");
+
+  /** The rules of a server without a file: every role may use all keys, as far as the role allows. */
+  public static final AccessRules OPEN = parse(OPEN_LINES);
+
+  /** What an operator should do if a server lacks its rules file. */
+  public static final String MISSING_FILE_ADVICE =
+      "Give this server the file that the other servers of its cluster have, or had before a"
+          + " restore. To let all clients use all keys, write a file with the lines "
+          + OPEN_LINES.stream().collect(joining("' and '", "'", "'"));
 
   private record Subject(Role role, String name, Action action) {}
 
@@ -80,7 +89,8 @@ public final class AccessRules {
     try {
       text = TextFile.read(file);
     } catch (IOException e) {
-      throw new IOException("access rules: " + e.getMessage(), e);
+      String advice = e.getCause() instanceof NoSuchFileException ? ". " + MISSING_FILE_ADVICE : "";
+      throw new IOException("access rules: " + e.getMessage() + advice, e);
     }
     try {
       if (!text.isEmpty() && !text.endsWith("\n")) {

@@ -80,13 +80,7 @@ public final class Security implements AutoCloseable {
    */
   public static Security open(SecurityConfig config, String clientHost, String peerHost)
       throws IOException {
-    Security security = new Security(config, List.of(clientHost), List.of(peerHost));
-    if (config.knowsClients() && config.rules() == null) {
-      LOG.info(
-          "this server has no access rules: every client can read and write all keys. To restrict"
-              + " clients, specify the rules with --access-rules");
-    }
-    return watched(security);
+    return watched(new Security(config, List.of(clientHost), List.of(peerHost)));
   }
 
   private static Security watched(Security security) {

@@ -120,6 +120,14 @@ class AccessRulesTest {
   }
 
   @Test
+  void theErrorForAMissingRulesFileShowsTheLinesThatAllowEverything(@TempDir Path directory) {
+    assertThatThrownBy(() -> AccessRules.read(directory.resolve("rules")))
+        .isInstanceOf(IOException.class)
+        .hasMessageContainingAll(
+            "file not found", "'client/* read,write *' and 'read-only/* read *'");
+  }
+
+  @Test
   void aTruncatedRulesFileIsRejected(@TempDir Path directory) throws IOException {
     Path file = Files.writeString(directory.resolve("rules"), "client/* read secret/of/all/\n");
     assertThat(may(AccessRules.read(file), OTHER, Action.READ, "secret")).isFalse();

@@ -42,6 +42,7 @@ import picocli.CommandLine.Option;
       "Example, on the host of n1:",
       "  kv rejoin --id n1 --data /var/lib/kv \\",
       "    --servers n1=h1:7001/h1:7101,n2=h2:7001/h2:7101,n3=h3:7001/h3:7101 \\",
+      "    --access-rules access-rules \\",
       "    --tls-cert peer-n1.crt --tls-key peer-n1.key --tls-ca ca.crt \\",
       "    --peer-tls-cert peer-n1.crt --peer-tls-key peer-n1.key --peer-tls-ca ca.crt"
     })

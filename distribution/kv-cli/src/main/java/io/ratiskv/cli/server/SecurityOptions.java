@@ -2,6 +2,7 @@ package io.ratiskv.cli.server;
 
 import io.ratiskv.cli.config.Setting;
 import io.ratiskv.cli.connection.TlsOptions;
+import io.ratiskv.service.security.AccessRules;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.SecurityConfig;
 import io.ratiskv.service.security.TlsFiles;
@@ -37,7 +38,7 @@ final class SecurityOptions {
   @Option(
       names = "--access-rules",
       paramLabel = "FILE",
-      description = "Access control rules for keys. Default: clients can access all keys.")
+      description = "Access control rules for keys. Required with --tls-ca.")
   private @Nullable Path rules;
 
   @Option(
@@ -82,6 +83,11 @@ final class SecurityOptions {
     TlsFiles ofClients =
         TlsOptions.files("tls", clients.certificate(), clients.key(), clients.authorities());
     TlsFiles ofPeers = TlsOptions.files("peer-tls", peerCertificate, peerKey, peerAuthorities);
+    // Neither a backup nor the cluster carries the rules, so a default would open a new host.
+    if (clients.authorities() != null && rules == null) {
+      throw new IllegalArgumentException(
+          "--tls-ca requires --access-rules. " + AccessRules.MISSING_FILE_ADVICE);
+    }
     return new SecurityConfig(
         ofClients,
         ofPeers,

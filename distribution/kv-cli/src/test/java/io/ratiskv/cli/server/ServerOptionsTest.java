@@ -2,9 +2,11 @@ package io.ratiskv.cli.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ratiskv.cli.HelpExamples;
 import io.ratiskv.cli.config.Settings;
+import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.server.config.PlainText;
 import io.ratiskv.server.config.ServerConfig;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
@@ -132,6 +134,36 @@ class ServerOptionsTest {
 
     assertThat(config.security().plainTextAllowed()).isFalse();
     assertThatCode(() -> PlainText.check(config)).doesNotThrowAnyException();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aServerThatRequiresClientCertificatesAlsoRequiresAccessRules(boolean joins) {
+    List<String> arguments =
+        new ArrayList<>(List.of("--id=n1", "--servers=n1=127.0.0.1:7001", "--data=data"));
+    arguments.addAll(List.of("--tls-cert=n1.crt", "--tls-key=n1.key"));
+    assertThat(parse(arguments).config(joins).security().rules()).isNull();
+
+    arguments.add("--tls-ca=ca.crt");
+    assertThatThrownBy(() -> parse(arguments).config(joins))
+        .isInstanceOf(CommandException.class)
+        .hasMessageContainingAll(
+            "--tls-ca requires --access-rules", "'client/* read,write *' and 'read-only/* read *'");
+
+    arguments.add("--access-rules=rules");
+    assertThat(parse(arguments).config(joins).security().rules()).hasFileName("rules");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"one", "three", "five"})
+  void everyExampleFileHasTheSettingsThatAServerRequires(String name) {
+    ServerOptions options = new ServerOptions();
+    CommandLine command = new CommandLine(options);
+    Settings settings = new Settings(Map.of());
+    command.setDefaultValueProvider(settings);
+    command.parseArgs(settings.read(command, "--id=n1", "--config=../config/" + name + ".properties"));
+
+    assertThat(options.config(false).security().knowsClients()).isEqualTo(!name.equals("one"));
   }
 
   private static ServerOptions parse(List<String> arguments) {
