@@ -95,7 +95,7 @@ public final class FirstStart {
    * Blocks until the server is a member, or is ready to be added as one. Waits for all servers of a
    * new cluster, and for {@code kv init} if it is on a network. A server that joins a cluster
    * waits for the leader instead. Interrupting the thread aborts the wait. A server that is already
-   * a member does not wait, except for the {@link JoinCheck}.
+   * a member does not wait, except for the {@link JoinCheck} and the {@link RulesCheck}.
    *
    * @param status receives what the server is waiting for, after each round of polling
    * @throws MemberDataLostException if the data directory is empty, but the cluster knows the
@@ -103,6 +103,7 @@ public final class FirstStart {
    * @throws IOException if the servers are configured differently, the server is to join with the
    *     data of another epoch or with too little heap, the directory is replaced, a port is in use,
    *     or the file system fails
+   * @throws IllegalArgumentException if the cluster has access rules, and this server has none
    */
   public static void run(
       ServerConfig configured,
@@ -111,15 +112,16 @@ public final class FirstStart {
       Consumer<String> status)
       throws IOException {
     Incarnation incarnation = directory.incarnation();
+    PeerAdminClient peers = new PeerAdminClient(security.asking());
     if (incarnation.isMember()) {
       if (configured.joins()) {
-        new JoinCheck(configured, new PeerAdminClient(security.asking())).run(incarnation.epoch());
+        new JoinCheck(configured, peers).run(incarnation.epoch());
       }
+      RulesCheck.run(configured, peers, incarnation.epoch(), incarnation.isJoining(configured.data()));
       return;
     }
     directory.clearRaft();
     ServerConfig config = configured.as(incarnation.server().server());
-    PeerAdminClient peers = new PeerAdminClient(security.asking());
     if (config.joins()) {
       PeerAdminClient.Leader leader = peers.awaitLeader(config, NO_LIMIT, status).orElseThrow();
       MemberList members = leader.members();
@@ -130,6 +132,7 @@ public final class FirstStart {
       // A restored cluster has not retired the name, and knows only the id in the servers setting.
       rejectUsedId(configured.as(configured.self().id()), members);
       peers.checkHeap(config, leader);
+      RulesCheck.run(config, peers, members.getEpoch(), true);
       directory.update(incarnation.asJoined(members.getEpoch()));
     } else {
       FirstStart start = new FirstStart(config, incarnation, peers::bootstrapState);
@@ -145,6 +148,9 @@ public final class FirstStart {
           MemberDataLostException.throwIfRemoved(configured.id(), leader.get().members());
         }
         throw e;
+      }
+      if (start.isCreated) {
+        RulesCheck.run(config, peers, member.epoch(), false);
       }
       NewCluster.write(directory, member, RatisMapping.peers(config.members()));
       directory.update(member);
@@ -273,6 +279,7 @@ public final class FirstStart {
         continue;
       }
       check(peer, reply);
+      RulesCheck.run(config, reply);
       if (reply.getMember()) {
         incarnations.putAll(reply.getInitialMembersMap());
         isCreated = true;
@@ -339,7 +346,7 @@ public final class FirstStart {
           @Override
           public void getBootstrapState(
               GetBootstrapStateRequest request, StreamObserver<BootstrapState> out) {
-            out.onNext(state(incarnation).toBuilder().addAllMembers(members()).build());
+            out.onNext(state(incarnation).toBuilder().addAllMembers(members()).setRulesDigest(security.rules().digest()).build());
             out.onCompleted();
           }
         };

@@ -44,10 +44,6 @@ final class JoinCheck {
    */
   void run(long epoch) throws DataDirectoryException {
     List<Reply> replies = askAll();
-    if (replies.isEmpty()) {
-      // The first call of a process loads gRPC and TLS, which can use up its timeout.
-      replies = askAll();
-    }
     List<Reply> others = replies.stream().filter(reply -> reply.epoch() != epoch).toList();
     if (others.isEmpty()) {
       return;
@@ -60,7 +56,7 @@ final class JoinCheck {
 
   /** Returns the servers that respond as members of a cluster with this server's cluster name. */
   private List<Reply> askAll() {
-    return PeerAdminClient.askOthers(
+    return PeerAdminClient.askOthersPatiently(
             config, server -> new Reply(server, peers.bootstrapState(server.client().toString())))
         .stream()
         .filter(reply ->

@@ -87,6 +87,15 @@ public final class PeerAdminClient {
     }
   }
 
+  /**
+   * Like {@link #askOthers}, but asks again if no server responds. The first call of a process
+   * loads gRPC and TLS, which can use up its timeout.
+   */
+  static <R> List<R> askOthersPatiently(ServerConfig config, Function<Member, R> call) {
+    List<R> replies = askOthers(config, call);
+    return replies.isEmpty() ? askOthers(config, call) : replies;
+  }
+
   private static <R> Optional<R> attempt(Function<Member, R> call, Member member) {
     try {
       return Optional.of(call.apply(member));
