@@ -90,8 +90,8 @@ public final class KvServer implements AutoCloseable {
    * @throws IOException if startup fails, for example because the data directory is unusable or a
    *     port is in use; the message gives the cause and the remedy
    * @throws IllegalArgumentException if the data was moved or copied, and the members in {@code
-   *     config} lack one of its members or lead to its running original; or if a member runs a
-   *     release that is too old
+   *     config} lack one of its members or lead to its running original; if a member runs a
+   *     release that is too old; or if the cluster has access rules, and this server has none
    */
   public static KvServer start(ServerConfig config, Fatal fatal) throws IOException {
     return start(config, fatal, other -> true);
@@ -276,7 +276,7 @@ public final class KvServer implements AutoCloseable {
     RatisServer raft = null;
     ServerWiring service = null;
     try {
-      becomeMember(configured, deployment, directory, context);
+      becomeMember(configured, directory, context);
       ServerConfig config = configured.as(directory.incarnation().server().server());
       context.status().accept("reading data");
       RaftConfig ratis = RatisMapping.config(config, context.security());
@@ -330,14 +330,13 @@ public final class KvServer implements AutoCloseable {
    * create it, even if unused: it must not be there when the volumes are missing one day.
    */
   private static void becomeMember(
-      ServerConfig config, Deployment deployment, DataDirectory directory, ServerContext context)
-      throws IOException {
+      ServerConfig config, DataDirectory directory, ServerContext context) throws IOException {
     try {
       if (!context.hooks().skipsFormerClusterCheck()) {
         MembershipWatch.checkFirstStart(
             config.as(config.id()), directory, context.security(), context.status());
       }
-      FirstStart.run(config, deployment, directory, context.security(), context.status());
+      FirstStart.run(config, directory, context.security(), context.status());
     } catch (MemberDataLostException e) {
       InitPermission.revoke(config.data());
       throw e;

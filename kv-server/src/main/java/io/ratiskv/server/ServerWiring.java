@@ -56,6 +56,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -205,7 +206,7 @@ public final class ServerWiring implements AutoCloseable {
             () ->
                 raft.isMember()
                     ? others.of(cluster.get()).otherStates(self, raft.endpoints())
-                    : List.of(Optional.empty()),
+                    : Map.of(self.getServer(), Optional.empty()),
             committer.dataLimit()::setDerived);
     ServerReports reports = new ServerReports(() -> others.of(cluster.get()));
     raft.membership().checkNewServersWith(reports);

@@ -11,6 +11,7 @@ import io.ratiskv.it.process.Release;
 import io.ratiskv.it.process.ServerProcess;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,14 +41,16 @@ final class UnfinishedUpgrade implements ProcessSetting {
     Path key = folder.resolveSibling(id + ".key");
     Path adminCertificate = folder.resolveSibling(id + "-admin.crt");
     Path adminKey = folder.resolveSibling(id + "-admin.key");
+    Path rules = folder.resolveSibling(id + "-rules");
     try {
+      Files.writeString(rules, "client/* read,write *\n");
       authority.own().write(ca, folder.resolveSibling("ca.key"));
       certify("peer", id, certificate, key);
       certify("admin", "ops", adminCertificate, adminKey);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    List<String> arguments = new ArrayList<>(List.of("--auto-rejoin"));
+    List<String> arguments = new ArrayList<>(List.of("--auto-rejoin", "--access-rules=" + rules));
     for (String port : List.of("--tls", "--peer-tls")) {
       arguments.addAll(
           List.of(port + "-cert=" + certificate, port + "-key=" + key, port + "-ca=" + ca));
