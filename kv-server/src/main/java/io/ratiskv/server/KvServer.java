@@ -90,8 +90,8 @@ public final class KvServer implements AutoCloseable {
    * @throws IOException if startup fails, for example because the data directory is unusable or a
    *     port is in use; the message gives the cause and the remedy
    * @throws IllegalArgumentException if the data was moved or copied, and the members in {@code
-   *     config} lack one of its members or lead to its running original; if a member runs a
-   *     release that is too old; or if the cluster has access rules, and this server has none
+   *     config} lack one of its members or lead to its running original; if a member runs a release
+   *     that is too old; or if the cluster has access rules, and this server has none
    */
   public static KvServer start(ServerConfig config, Fatal fatal) throws IOException {
     return start(config, fatal, other -> true);

@@ -16,9 +16,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -63,17 +62,16 @@ class EmbeddedTlsIT {
 
   @Test
   void aMemberDoesNotCreateAClusterWithAServerThatRestrictsItsClients() throws Exception {
-    try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
-      Future<KvServer> server = thread.submit(() -> startServer(RESTRICTED, n1, n2));
-      try {
-        assertThatTheMemberRefusesToStart();
-      } finally {
-        thread.shutdownNow();
-        thread.close();
-        // The server has created the cluster if it saw the member before the member saw it.
-        if (server.state() == Future.State.SUCCESS) {
-          server.resultNow().close();
-        }
+    FutureTask<KvServer> server = new FutureTask<>(() -> startServer(RESTRICTED, n1, n2));
+    Thread thread = Thread.ofPlatform().start(server);
+    try {
+      assertThatTheMemberRefusesToStart();
+    } finally {
+      thread.interrupt();
+      thread.join();
+      // The server has created the cluster if it saw the member before the member saw it.
+      if (server.state() == Future.State.SUCCESS) {
+        server.resultNow().close();
       }
     }
   }

@@ -74,7 +74,8 @@ public final class DefaultDataLimit implements AutoCloseable {
    *     never start, so the limit begins at this server's own, and falls as others respond
    * @param setAsideBytes measures the data from before a rejoin. Its space counts as available, or
    *     a rejoin would lower the limit below the data that the cluster already has
-   * @param others asks the other members, and returns their states by id. The state of one that does not respond is empty. May block for seconds
+   * @param others asks the other members, and returns their states by id. The state of one that
+   *     does not respond is empty. May block for seconds
    * @param listener receives the limit that is in effect, in bytes
    */
   public DefaultDataLimit(

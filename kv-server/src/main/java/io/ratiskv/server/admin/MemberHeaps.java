@@ -34,7 +34,8 @@ final class MemberHeaps {
   /** Records the replies of all other members, by id. That of a silent member is empty. */
   void update(Map<String, Optional<BootstrapState>> replies) {
     others.keySet().retainAll(replies.keySet());
-    replies.forEach((id, reply) -> reply.ifPresent(state -> others.put(id, state.getHeapDataLimit())));
+    replies.forEach(
+        (id, reply) -> reply.ifPresent(state -> others.put(id, state.getHeapDataLimit())));
   }
 
   /** Returns as much of a limit as all members can hold, in bytes. */

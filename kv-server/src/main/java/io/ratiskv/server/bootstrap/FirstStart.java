@@ -56,8 +56,8 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
  * incarnation, or none, this server has lost its data. An unreachable peer might be such a member,
  * so a new cluster cannot start without it.
  *
- * <p>If all servers are new, their volumes may only be missing. So a server on a network
- * creates the cluster only with an {@link InitPermission}. Its peers then find it as a member.
+ * <p>If all servers are new, their volumes may only be missing. So a server on a network creates
+ * the cluster only with an {@link InitPermission}. Its peers then find it as a member.
  */
 public final class FirstStart {
   private static final Duration PAUSE = Duration.ofMillis(100);
@@ -93,9 +93,9 @@ public final class FirstStart {
 
   /**
    * Blocks until the server is a member, or is ready to be added as one. Waits for all servers of a
-   * new cluster, and for {@code kv init} if it is on a network. A server that joins a cluster
-   * waits for the leader instead. Interrupting the thread aborts the wait. A server that is already
-   * a member does not wait, except for the {@link JoinCheck} and the {@link RulesCheck}.
+   * new cluster, and for {@code kv init} if it is on a network. A server that joins a cluster waits
+   * for the leader instead. Interrupting the thread aborts the wait. A server that is already a
+   * member does not wait, except for the {@link JoinCheck} and the {@link RulesCheck}.
    *
    * @param status receives what the server is waiting for, after each round of polling
    * @throws MemberDataLostException if the data directory is empty, but the cluster knows the
@@ -106,10 +106,7 @@ public final class FirstStart {
    * @throws IllegalArgumentException if the cluster has access rules, and this server has none
    */
   public static void run(
-      ServerConfig configured,
-      DataDirectory directory,
-      Security security,
-      Consumer<String> status)
+      ServerConfig configured, DataDirectory directory, Security security, Consumer<String> status)
       throws IOException {
     Incarnation incarnation = directory.incarnation();
     PeerAdminClient peers = new PeerAdminClient(security.asking());
@@ -117,7 +114,8 @@ public final class FirstStart {
       if (configured.joins()) {
         new JoinCheck(configured, peers).run(incarnation.epoch());
       }
-      RulesCheck.run(configured, peers, incarnation.epoch(), incarnation.isJoining(configured.data()));
+      RulesCheck.run(
+          configured, peers, incarnation.epoch(), incarnation.isJoining(configured.data()));
       return;
     }
     directory.clearRaft();
@@ -138,9 +136,7 @@ public final class FirstStart {
       FirstStart start = new FirstStart(config, incarnation, peers::bootstrapState);
       Incarnation member;
       try {
-        member =
-            incarnation.asInitialMember(
-                start.await(needsInit(config), security, status));
+        member = incarnation.asInitialMember(start.await(needsInit(config), security, status));
       } catch (MemberDataLostException e) {
         // The cluster exists, and its leader may know a more precise reason.
         Optional<PeerAdminClient.Leader> leader = peers.awaitLeader(config, Duration.ZERO, s -> {});
@@ -346,7 +342,11 @@ public final class FirstStart {
           @Override
           public void getBootstrapState(
               GetBootstrapStateRequest request, StreamObserver<BootstrapState> out) {
-            out.onNext(state(incarnation).toBuilder().addAllMembers(members()).setRulesDigest(security.rules().digest()).build());
+            out.onNext(
+                state(incarnation).toBuilder()
+                    .addAllMembers(members())
+                    .setRulesDigest(security.rules().digest())
+                    .build());
             out.onCompleted();
           }
         };

@@ -59,7 +59,10 @@ class DefaultDataLimitTest {
               isRestored,
               () -> new DiskUsage.Sizes(0, free, capacity, status, SnapshotSpace.AMPLE),
               () -> setAside,
-              () -> servers.stream().filter(each -> !each.id.equals(id)).collect(toMap(each -> each.id, Server::ask)),
+              () ->
+                  servers.stream()
+                      .filter(each -> !each.id.equals(id))
+                      .collect(toMap(each -> each.id, Server::ask)),
               bytes -> derived = bytes);
     }
 

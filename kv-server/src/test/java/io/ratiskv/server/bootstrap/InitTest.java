@@ -61,8 +61,7 @@ class InitTest {
     "n2=[1:2]:2, true"
   })
   void anyAddressThatIsNotLoopbackMakesAServerNeedInit(String other, boolean needsInit) {
-    assertThat(FirstStart.needsInit(config(onLoopback, Member.parse(other))))
-        .isEqualTo(needsInit);
+    assertThat(FirstStart.needsInit(config(onLoopback, Member.parse(other)))).isEqualTo(needsInit);
   }
 
   @Test

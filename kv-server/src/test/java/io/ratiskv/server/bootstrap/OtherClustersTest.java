@@ -153,8 +153,7 @@ class OtherClustersTest {
     members = list(EPOCH, "n1");
     dataBytes = MemoryShare.HEAP_BYTES + 1;
     try (DataDirectory data = DataDirectory.open(directory, new ServerIdentity("prod", "n2"))) {
-      assertThatThrownBy(
-              () -> FirstStart.run(joining, data, security, status -> {}))
+      assertThatThrownBy(() -> FirstStart.run(joining, data, security, status -> {}))
           .hasMessageContaining("needs a heap of");
       assertThat(data.incarnation().isMember()).isFalse();
     }
@@ -169,8 +168,7 @@ class OtherClustersTest {
             .build();
     try (DataDirectory data =
         DataDirectory.open(directory, new ServerIdentity("prod", "n2-0123abcd"))) {
-      assertThatThrownBy(
-              () -> FirstStart.run(joining, data, security, status -> {}))
+      assertThatThrownBy(() -> FirstStart.run(joining, data, security, status -> {}))
           .hasMessageContaining("was a member of the cluster before");
     }
   }
@@ -184,8 +182,7 @@ class OtherClustersTest {
             .joins(true)
             .build();
     try (DataDirectory data = DataDirectory.open(directory, ServersSetting.identity(joining))) {
-      assertThatThrownBy(
-              () -> FirstStart.run(joining, data, security, status -> {}))
+      assertThatThrownBy(() -> FirstStart.run(joining, data, security, status -> {}))
           .isInstanceOf(MemberDataLostException.class)
           .hasMessageContaining("n2-2 is already a member");
     }

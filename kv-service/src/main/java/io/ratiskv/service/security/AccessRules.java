@@ -47,7 +47,9 @@ public final class AccessRules {
   private static final List<String> OPEN_LINES =
       List.of("client/* read,write *", "read-only/* read *");
 
-  /** The rules of a server without a file: every role may use all keys, as far as the role allows. */
+  /**
+   * The rules of a server without a file: every role may use all keys, as far as the role allows.
+   */
   public static final AccessRules OPEN = parse(OPEN_LINES);
 
   /** What an operator should do if a server lacks its rules file. */

@@ -161,7 +161,8 @@ class ServerOptionsTest {
     CommandLine command = new CommandLine(options);
     Settings settings = new Settings(Map.of());
     command.setDefaultValueProvider(settings);
-    command.parseArgs(settings.read(command, "--id=n1", "--config=../config/" + name + ".properties"));
+    command.parseArgs(
+        settings.read(command, "--id=n1", "--config=../config/" + name + ".properties"));
 
     assertThat(options.config(false).security().knowsClients()).isEqualTo(!name.equals("one"));
   }
