@@ -18,6 +18,7 @@ import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.recipes.KvLock;
 import io.ratiskv.recipes.KvWorkQueue;
+import java.util.UUID;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
@@ -318,7 +319,10 @@ class ImportExportTest {
   void theDelayOfAJobIsWrittenBeforeTheJobWhateverItsSize() throws InterruptedException {
     KvWorkQueue queue = new KvWorkQueue(client, "jobs", Duration.ofMinutes(1));
     for (int bytes : new int[] {1, 300_000, Limits.MAX_VALUE_BYTES}) {
-      queue.add("x".repeat(bytes), Duration.ofDays(7));
+      // Releases up to 0.15.0 stored a delay as a second key.
+      String job = "jobs#0000001700000000000-" + UUID.randomUUID();
+      client.put(job, "x".repeat(bytes));
+      client.put(job + "/worker", "", Expiry.after(Duration.ofDays(7)));
     }
     byte[] file = kv(new byte[0], "export").bytes();
     deleteAll();

@@ -1,53 +1,62 @@
 package io.ratiskv.recipes;
 
 import io.ratiskv.client.KvClient;
-import io.ratiskv.recipes.JobPage.Item;
-import io.ratiskv.recipes.JobPage.State;
-import io.ratiskv.recipes.JobScan.Area;
+import io.ratiskv.recipes.JobSearch.Area;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the free jobs of a queue that has more claimed and delayed jobs than a selector examines.
- * Its findings are hints: only the transaction that claims a job decides that the job is free.
- *
- * <p>The workers share one {@link JobScan} at a time. A scan ends among the delayed jobs, so it
- * misses the jobs of a producer whose clock is fast. A watch or a paced sweep of the remaining keys
- * finds those, and the next scan then reads up to them, which keeps their order. Thread-safe.
+ * Finds the free jobs behind more jobs in progress than a selector examines. One {@link JobSearch}
+ * serves many takes. Its findings are hints: only the transaction that claims a job decides that
+ * the job is free. Thread-safe.
  */
 final class CrowdedQueue {
-  /** The pause between pages of the first sweep, which finds the jobs that no watch has seen. */
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
+  /** If fewer keys precede the first free job, the selector, which examines 10,000, takes over. */
+  private static final int CROWD_KEYS = 5_000;
 
-  private static final Duration LATER_PAUSE = Duration.ofSeconds(1);
+  private static final int MAX_REMEMBERED_JOBS = 2_000;
+
+  /** How long a search serves takes, and so how long a job that becomes free can be passed over. */
+  private static final Duration LIFETIME = Duration.ofSeconds(3);
+
+  /**
+   * Where to claim a job.
+   *
+   * @param search the number of the search that found the area
+   * @param version that of the search. A newer job must not be selected, because it could overtake
+   *     one that its producer has added to an earlier area
+   */
+  record Hint(Area area, long search, long version) {}
 
   private final KvClient kv;
   private final JobKeys keys;
-  private final AtomicBoolean isFinishingSweep = new AtomicBoolean();
+  private final StoredDelays storedDelays;
+  private final SharedTask sharedSearch = new SharedTask(this::search);
+  private final AtomicLong searches = new AtomicLong();
   private volatile boolean isCrowded;
 
-  /** The latest scan. Guarded by this object, as are all below. */
-  private JobScan scan;
+  /** The jobs that may still be free, in key order. Guarded by this object, as are all below. */
+  private Deque<Area> free = new ArrayDeque<>();
 
-  /** The latest scan that left no job free; null if a selector has examined all keys since. */
-  private @Nullable JobScan emptyScan;
+  private long search;
+  private long version;
 
-  /** The key that the next scan must reach. */
-  private String horizon = "";
+  /** Whether the search has seen, or would have seen, free jobs that are not remembered. */
+  private boolean hasMore;
 
-  private boolean hasSwept;
-  private Deadline nextSweep = Deadline.after(Duration.ZERO);
-  private String sweptTo = "";
-  private int sweptKeys;
+  private Deadline outdated = Deadline.never();
+  private @Nullable String firstStoredDelay;
 
-  CrowdedQueue(KvClient kv, JobKeys keys) {
+  CrowdedQueue(KvClient kv, JobKeys keys, JobClock clock) {
     this.kv = kv;
     this.keys = keys;
-    this.scan = new JobScan(kv, keys);
+    this.storedDelays = new StoredDelays(kv, keys, clock);
   }
 
-  /** Returns whether a take should search instead of using a selector for the whole queue. */
+  /** Returns whether a take should follow hints instead of using a selector for the whole queue. */
   boolean isCrowded() {
     return isCrowded;
   }
@@ -57,156 +66,89 @@ final class CrowdedQueue {
     isCrowded = true;
   }
 
-  /** Records that a selector for the whole queue has found no free job. */
-  synchronized void selectorFoundNone() {
-    if (!isCrowded) {
-      emptyScan = null;
-      horizon = "";
+  /** Returns false if reads show that no job is free, whether or not the queue is crowded. */
+  boolean mayHaveFreeJob() {
+    if (isCrowded) {
+      return next() != null;
     }
+    JobSearch first = JobSearch.run(kv, keys, 1);
+    isCrowded = first.keysPassed() >= CROWD_KEYS;
+    return !first.free().isEmpty();
   }
 
-  /** Makes the next scan reach a job. */
-  synchronized void mayBeFree(String job) {
-    horizon = JobKeys.later(horizon, job);
-  }
-
-  /** Begins one take's search, and returns the argument for its calls of {@link #next}. */
-  synchronized long beginSearch() {
-    long latest = scan.number();
-    if (scan.isOutdated()) {
-      replace(scan);
+  /** Returns where to claim a job; null if a new search leaves none. */
+  @Nullable Hint next() {
+    Hint hint = becomesOutdated() ? null : first();
+    if (hint != null) {
+      return hint;
     }
-    return latest;
-  }
-
-  /**
-   * Returns where to claim a job; null if a scan that is newer than the search has no job left.
-   *
-   * @param search the result of {@link #beginSearch}
-   */
-  @Nullable Area next(long search) {
-    long tooOld = search;
     while (true) {
-      JobScan current = current();
-      Area area = current.area();
-      if (area != null) {
-        return area;
-      } else if (!current.isExhausted()) {
-        current.advance();
-        if (current.suitsSelector()) {
-          isCrowded = false;
-        }
-      } else if (current.number() <= tooOld) {
-        replace(current);
-      } else {
-        foundNone(current);
-        if (!sweep()) {
-          return null;
-        }
-        tooOld = current().number();
-      }
-    }
-  }
-
-  private synchronized JobScan current() {
-    return scan;
-  }
-
-  /** Starts a new scan, unless that has happened since the given one. */
-  synchronized void replace(JobScan old) {
-    if (scan.number() == old.number()) {
-      scan = old.next(horizon);
-      horizon = "";
-    }
-  }
-
-  private synchronized void foundNone(JobScan by) {
-    if (emptyScan == null || emptyScan.number() < by.number()) {
-      emptyScan = by;
-    }
-  }
-
-  /** Shortens a worker's wait to the sweep's next page, if delayed jobs may hide a free one. */
-  synchronized Deadline untilSweep(Deadline deadline) {
-    return mayHideJobs() ? deadline.atMost(Duration.ofNanos(nextSweep.leftNanos())) : deadline;
-  }
-
-  private synchronized boolean mayHideJobs() {
-    return emptyScan != null && !emptyScan.tail().isEmpty();
-  }
-
-  /**
-   * Continues the first sweep without pauses, since an instance that reports no job may never be
-   * used again. Returns true at a free job; false at the end, or if another worker is doing this.
-   */
-  boolean finishFirstSweep() {
-    if (!isFinishingSweep.compareAndSet(false, true)) {
-      return false;
-    }
-    try {
-      while (hurryFirstSweep()) {
-        if (sweep()) {
-          return true;
+      sharedSearch.run();
+      moveStoredDelays();
+      synchronized (this) {
+        if (!free.isEmpty() || !hasMore) {
+          return first();
         }
       }
-      return false;
-    } finally {
-      isFinishingSweep.set(false);
     }
   }
 
-  /** Makes the first sweep's next page due, and returns whether there is one. */
-  private synchronized boolean hurryFirstSweep() {
-    if (hasSwept || !mayHideJobs()) {
-      return false;
+  /** Forgets the jobs up to this key, which a claim that followed the hint has found taken. */
+  synchronized void passed(Hint hint, String key) {
+    while (hint.search() == search
+        && !free.isEmpty()
+        && free.getFirst().job().compareTo(key) <= 0) {
+      free.removeFirst();
     }
-    nextSweep = Deadline.after(Duration.ZERO);
-    return true;
   }
 
-  /** Reads the sweep's next page if that is due, and returns whether it has a free job. */
-  boolean sweep() {
-    JobScan head;
-    String from;
+  /** Forgets all jobs of a hint's search, so that the next take searches again. */
+  synchronized void discard(Hint hint) {
+    if (hint.search() == search) {
+      free.clear();
+      hasMore = true;
+    }
+  }
+
+  /** Returns true for one worker. The others use the old hints while that worker searches. */
+  private synchronized boolean becomesOutdated() {
+    boolean isOutdated = outdated.isOver();
+    if (isOutdated) {
+      outdated = Deadline.after(LIFETIME);
+    }
+    return isOutdated;
+  }
+
+  private synchronized @Nullable Hint first() {
+    return free.isEmpty() ? null : new Hint(free.getFirst(), search, version);
+  }
+
+  private void search() {
+    long number = searches.incrementAndGet();
+    JobSearch found = JobSearch.run(kv, keys, MAX_REMEMBERED_JOBS);
     synchronized (this) {
-      head = emptyScan;
-      if (head == null || head.tail().isEmpty() || !nextSweep.isOver()) {
-        return false;
+      if (number < search) {
+        return;
       }
-      pauseSweep();
-      from = sweptTo;
+      search = number;
+      free = new ArrayDeque<>(found.free());
+      version = found.version();
+      hasMore = free.size() == MAX_REMEMBERED_JOBS;
+      outdated = Deadline.after(LIFETIME);
+      isCrowded = found.keysPassed() >= CROWD_KEYS;
+      firstStoredDelay = found.firstStoredDelay();
     }
-    JobPage page = JobPage.read(kv, keys, JobKeys.later(from, head.tail()), JobPage.MAX_KEYS);
-    String lastFree = "";
-    int keysRead = 0;
-    for (Item item : page.items()) {
-      lastFree = item.state() == State.FREE ? item.key() : lastFree;
-      keysRead += item.state().keys;
-    }
+  }
+
+  /** Runs outside the search, because it can take long, and other workers need not wait for it. */
+  private void moveStoredDelays() {
+    String first;
     synchronized (this) {
-      mayBeFree(lastFree);
-      if (sweptTo.equals(from)) {
-        sweptTo = page.end();
-        sweptKeys += keysRead;
-        if (page.isLast()) {
-          endSweep(head.keysRead() + sweptKeys);
-        }
-      }
-      pauseSweep();
+      first = firstStoredDelay;
+      firstStoredDelay = null;
     }
-    return !lastFree.isEmpty();
-  }
-
-  private void pauseSweep() {
-    nextSweep = Deadline.after(hasSwept ? LATER_PAUSE : FIRST_PAUSE);
-  }
-
-  private void endSweep(int queueKeys) {
-    if (queueKeys < JobScan.CROWD_KEYS) {
-      isCrowded = false;
+    if (first != null) {
+      storedDelays.moveFrom(first);
     }
-    sweptTo = "";
-    sweptKeys = 0;
-    hasSwept = true;
   }
 }

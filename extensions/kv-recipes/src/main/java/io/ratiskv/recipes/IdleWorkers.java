@@ -3,6 +3,7 @@ package io.ratiskv.recipes;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.KvInterruptedException;
+import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Watch;
 import io.ratiskv.internal.ClientLog;
 import io.ratiskv.recipes.JobClaims.Attempt;
@@ -16,7 +17,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lets workers wait for jobs without a thundering herd. Of the idle workers that share an instance,
  * one watches the queue and the others queue up behind it. Between instances, a watcher that loses
- * a race backs off the next time, and so usually sees the winner's claim first. Thread-safe.
+ * a race backs off the next time, and so usually sees the winner's claim first.
+ *
+ * <p>A claim is a log entry even if it finds no job. So once a take has returned none, workers only
+ * read until they see one. Thread-safe.
  */
 final class IdleWorkers {
   private static final ClientLog LOG = ClientLog.of(IdleWorkers.class);
@@ -25,8 +29,11 @@ final class IdleWorkers {
 
   private final KvClient kv;
   private final JobKeys keys;
-  private final CrowdedQueue crowd;
-  private final Supplier<Attempt> claims;
+  private final JobClock clock;
+  private final JobClaims claims;
+
+  /** Makes an attempt of {@link #claims} whose job, if any, is to be delivered. */
+  private final Supplier<Attempt> delivery;
 
   /** Held by the worker that watches the queue; the other idle workers wait for it. */
   private final ReentrantLock line = new ReentrantLock(true);
@@ -34,57 +41,60 @@ final class IdleWorkers {
   /** Whether the watcher is waiting for a job, so that another attempt would be futile. */
   private volatile boolean isWatching;
 
+  /** Whether the last take has returned no job. */
+  private volatile boolean wasEmpty;
+
   /**
    * The backoff before a claim: doubled by a lost race, reset by a success. Guarded by the lock, as
    * is the next field.
    */
   private long holdBackNanos;
 
-  /** A watch position at which the last watcher left no job free; empty if there is none. */
-  private String emptyAt = "";
+  /** Where the last watcher left no job free; null if that is not certain. */
+  private @Nullable Attempt leftEmpty;
 
-  IdleWorkers(KvClient kv, JobKeys keys, CrowdedQueue crowd, Supplier<Attempt> claims) {
+  IdleWorkers(
+      KvClient kv, JobKeys keys, JobClock clock, JobClaims claims, Supplier<Attempt> delivery) {
     this.kv = kv;
     this.keys = keys;
-    this.crowd = crowd;
+    this.clock = clock;
     this.claims = claims;
+    this.delivery = delivery;
   }
 
   /** Claims a job; null if there is none before the deadline. */
   @Nullable Claim take(Deadline deadline) throws InterruptedException {
     Claim claim = takeBefore(deadline);
-    while (claim == null && crowd.finishFirstSweep()) {
-      claim = claims.get().claim();
-    }
+    wasEmpty = claim == null;
     return claim;
   }
 
   private @Nullable Claim takeBefore(Deadline deadline) throws InterruptedException {
-    Attempt attempt = isWatching && !deadline.isOver() ? null : claims.get();
+    Attempt attempt = isWatching && !deadline.isOver() ? null : attempt(deadline);
     if (attempt != null && (attempt.claim() != null || deadline.isOver())) {
       return attempt.claim();
     }
     boolean isFirst = line.tryLock(0, TimeUnit.NANOSECONDS);
     if (!isFirst && !line.tryLock(deadline.leftNanos(), TimeUnit.NANOSECONDS)) {
-      return claims.get().claim();
+      return rehearsedAttempt().claim();
     }
     try {
-      String inherited = emptyAt;
-      emptyAt = "";
+      Attempt inherited = leftEmpty;
+      leftEmpty = null;
       if (!isFirst || attempt == null) {
-        Claim claim = inherited.isEmpty() ? null : watchAndClaim(inherited, deadline);
+        Claim claim = inherited == null ? null : watchAndClaim(inherited, deadline);
         if (claim != null) {
           return claim;
         }
         // Try even if the deadline has passed: a short wait may end before its watch has started.
-        attempt = claims.get();
+        attempt = attempt(deadline);
       }
       while (attempt.claim() == null && !deadline.isOver()) {
-        Claim claim = watchAndClaim(attempt.position(), deadline);
+        Claim claim = watchAndClaim(attempt, deadline);
         if (claim != null || deadline.isOver()) {
           return claim;
         }
-        attempt = claims.get();
+        attempt = attempt(deadline);
       }
       return attempt.claim();
     } finally {
@@ -92,60 +102,78 @@ final class IdleWorkers {
     }
   }
 
+  private Attempt attempt(Deadline deadline) {
+    if (wasEmpty) {
+      return rehearsedAttempt();
+    }
+    Attempt attempt = delivery.get();
+    // Another worker may have promoted jobs between the attempt's requests. No watch will tell.
+    boolean mayHaveMissed = attempt.claim() == null && deadline.isOver();
+    return mayHaveMissed && claims.mayHaveFreeJob() ? delivery.get() : attempt;
+  }
+
+  private Attempt rehearsedAttempt() {
+    Attempt empty = claims.rehearse();
+    return empty != null ? empty : delivery.get();
+  }
+
   /** Watches the queue and claims a job; returns null at the deadline, or if the watch ends. */
-  private @Nullable Claim watchAndClaim(String position, Deadline deadline)
+  private @Nullable Claim watchAndClaim(Attempt empty, Deadline deadline)
       throws InterruptedException {
-    FreeJobs free = new FreeJobs(keys, position.isEmpty());
-    Watch watch = kv.watchChanges(keys.range(), position, free);
-    String claimed = "";
+    FreeJobs free = new FreeJobs(keys, clock, empty);
+    Watch watch = kv.watchChanges(keys.all(), empty.position(), free);
+    Claim claim = null;
     isWatching = true;
     try {
-      while (awaitJob(free, deadline)) {
-        long seen = free.version();
-        crowd.mayBeFree(free.last());
-        Attempt attempt = claims.get();
-        Claim claim = attempt.claim();
-        if (claim != null) {
-          holdBackNanos = 0;
-          claimed = claim.key();
-          return claim;
-        }
-        free.noneAt(Math.max(seen, attempt.version()));
-        if (deadline.isOver()) {
+      while (free.await(deadline, randomHoldBack())) {
+        claim = claimReported(free);
+        if (claim != null || deadline.isOver()) {
           break;
         }
-        holdBackNanos =
-            Math.max(MIN_HOLD_BACK_NANOS, Math.min(2 * holdBackNanos, MAX_HOLD_BACK_NANOS));
       }
-      return null;
+      return claim;
     } finally {
       isWatching = false;
-      crowd.mayBeFree(free.last());
       // Read the position first, so that the next watch sees any job that becomes free after it.
-      String reached = watch.position().isEmpty() ? position : watch.position();
-      emptyAt = free.hasOnly(claimed) ? reached : "";
+      String reached = watch.position().isEmpty() ? empty.position() : watch.position();
+      boolean isEmpty = !reached.isEmpty() && free.hasOnly(claim == null ? "" : claim.key());
+      leftEmpty = isEmpty ? Attempt.none(reached, free.firstDueMillis()) : null;
       watch.close();
     }
   }
 
-  /** Waits until a job may be free; returns false at the deadline, or if the watch ends. */
-  private boolean awaitJob(FreeJobs free, Deadline deadline) throws InterruptedException {
-    while (!free.await(crowd.untilSweep(deadline), randomHoldBack())) {
-      if (deadline.isOver() || free.hasEnded()) {
-        return false;
+  /** Claims a job after the watch has ended a wait; returns null if there is none. */
+  private @Nullable Claim claimReported(FreeJobs free) {
+    long seen = free.beginAttempt();
+    Attempt attempt = seen == 0 ? rehearseDespiteOutage() : null;
+    if (attempt == null) {
+      attempt = delivery.get();
+      if (attempt.claim() != null) {
+        holdBackNanos = 0;
+        return attempt.claim();
       }
-      try {
-        if (!crowd.isCrowded() || crowd.sweep()) {
-          return true;
-        }
-      } catch (KvInterruptedException e) {
-        throw e;
-      } catch (KvException e) {
-        // A waiting worker outlasts an outage, as its watch does.
-        LOG.debug("Could not sweep a crowded queue; trying again later", e);
-      }
+      backOff();
     }
-    return true;
+    free.foundNone(attempt, seen);
+    return null;
+  }
+
+  /** A waiting worker outlasts an outage, as its watch does, even if a job becomes due. */
+  private @Nullable Attempt rehearseDespiteOutage() {
+    try {
+      return claims.rehearse();
+    } catch (KvInterruptedException | LimitExceededException e) {
+      throw e;
+    } catch (KvException e) {
+      LOG.debug("Could not look for due jobs; trying again", e);
+      backOff();
+      // A due time in the past ends the next wait after the hold-back time.
+      return Attempt.none("", 0);
+    }
+  }
+
+  private void backOff() {
+    holdBackNanos = Math.clamp(2 * holdBackNanos, MIN_HOLD_BACK_NANOS, MAX_HOLD_BACK_NANOS);
   }
 
   private long randomHoldBack() {

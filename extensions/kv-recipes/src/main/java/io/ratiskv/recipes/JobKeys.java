@@ -1,133 +1,195 @@
 package io.ratiskv.recipes;
 
-import io.ratiskv.client.Expiry;
+import io.ratiskv.client.Codec;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KeySelector;
-import io.ratiskv.client.Transaction;
-import io.ratiskv.client.Tx;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
-import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The keys of one work queue.
  *
  * <pre>
- * NAME#TIME-SEQUENCE-ATTEMPTS-8RANDOM   the job; its value is the payload
- * …/worker                              a worker's leased claim, or a delay with a TTL
- * …/tries/worker                        how often the job was claimed under this key
+ * NAME#-id/HASH      the JOB that has an ID with this hash
+ * NAME#000000JOB     a job that is due; its value is the payload
+ * …/tries/worker     how often the job was claimed under this key
+ * …/worker           a worker's leased claim, or up to 0.15.0 also a delay with a TTL
+ * NAME#00000wJOB     a waiting job; its value is the payload
+ *
+ * JOB without an ID  TIME-SEQUENCE-ATTEMPTS-8000-RANDOM-RANDOM
+ * JOB with an ID     TIME-HASH-ATTEMPTS-8000-HASH+HASH
  * </pre>
  *
- * <p>TIME is when the job is due, in 19 digits of milliseconds, and the rest has the form of a
- * UUID. Stored jobs of releases up to 0.2.0 have a random UUID there. Every key under the prefix
- * that does not end in {@code /worker} is a job, so all other keys must have that ending.
+ * <p>TIME is when the job is due, in 13 digits of milliseconds since 1970. The other parts have 8,
+ * 4, 4, 4 and 12 hexadecimal digits. Stored jobs of releases up to 0.2.0 have a random UUID there.
+ * HASH is the first 96 bits of the SHA-256 of the ID in UTF-8.
+ *
+ * <p>Both keys of a job have the same length, so a job can become due in a full store. The key of
+ * an ID sorts first, so that an import writes it before a worker can finish its job. Workers of
+ * 0.15.0 would lose the ID in a retry, and the {@code +} hides the job from them.
  */
 final class JobKeys {
   static final String CLAIM = "/worker";
   static final String TRIES = "/tries/worker";
 
-  /** Every TIME until the year 2286 starts with these zeros, and few application keys do. */
-  private static final String ZEROS = "000000";
+  /** The last TIME, in the year 2286. */
+  static final long MAX_MILLIS = 9_999_999_999_999L;
 
-  private static final String PATTERN = "?????????????-" + Recipes.UUID_PATTERN;
+  /** A JOB, as the pattern of a selector. */
+  private static final String JOB = "?????????????-????????-????-????-?????????????????";
+
+  private static final Pattern COUNTED_ATTEMPTS = Pattern.compile("[0-9a-f]{4}-8.*");
+  private static final int TIME_DIGITS = 13;
   private static final int ATTEMPTS_OFFSET = 23;
+  private static final int ID_MARK_OFFSET = 37;
+  private static final int HASH_BYTES = 12;
   private static final int MAX_ATTEMPTS = 0xffff;
+  private static final HexFormat HEX = HexFormat.of();
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /** The last timestamp. Shared by all queues, so that keys ascend even if the clock steps back. */
-  private static long lastMillis;
-
-  private static int sequence;
-
   private final String prefix;
+  private final String waitingPrefix;
+  private final String idPrefix;
 
   JobKeys(String name) {
-    this.prefix = Recipes.prefix(name) + ZEROS;
+    // Few application keys continue with these zeros.
+    this.prefix = Recipes.prefix(name) + "000000";
+    this.waitingPrefix = Recipes.prefix(name) + "00000w";
+    this.idPrefix = Recipes.prefix(name) + "-id/";
   }
 
-  KeyRange range() {
-    return KeyRange.prefix(prefix);
-  }
-
+  /** Returns the prefix of the jobs that are due. */
   String prefix() {
     return prefix;
   }
 
+  /** Returns the range of the jobs that are due. */
+  KeyRange range() {
+    return KeyRange.prefix(prefix);
+  }
+
+  /** Returns the range of the jobs that wait until this time at the latest. */
+  KeyRange waitingUntil(long millis) {
+    return KeyRange.of(waitingPrefix, waitingPrefix + time(millis) + "~");
+  }
+
+  /** Returns the range of the jobs that are due, followed by the waiting ones. */
+  KeyRange all() {
+    return KeyRange.of(prefix, waitingPrefix + "~");
+  }
+
   /**
-   * Selects the first job that is neither claimed nor delayed.
+   * Selects the first job that is due and not claimed.
    *
    * @param area {@link #prefix}, or a longer proper prefix of a job's key
    */
   KeySelector firstFree(String area) {
-    String rest = PATTERN.substring(area.length() - prefix.length());
+    String rest = JOB.substring(area.length() - prefix.length());
     return KeySelector.prefix(area).matching(rest).unlessMarked(CLAIM);
   }
 
-  /** Returns the later of two keys. */
-  static String later(String one, String other) {
-    return one.compareTo(other) > 0 ? one : other;
-  }
-
+  /** Returns whether this is the key of a job that is due. */
   boolean isJob(String key) {
-    return Recipes.matches(key, prefix, PATTERN);
+    return Recipes.matches(key, prefix, JOB);
   }
 
-  /**
-   * Adds a job to a transaction.
-   *
-   * @param attempts how often it has already been attempted
-   */
-  Transaction add(Transaction to, byte[] payload, Duration delay, int attempts) {
-    add(delay, attempts, key -> to.put(key, payload), (claim, due) -> to.put(claim, "", due));
-    return to;
+  boolean isWaiting(String key) {
+    return Recipes.matches(key, waitingPrefix, JOB)
+        && jobOf(key).chars().limit(TIME_DIGITS).allMatch(digit -> digit >= '0' && digit <= '9');
   }
 
-  void add(Tx to, byte[] payload, Duration delay) {
-    add(delay, 0, key -> to.put(key, payload), (claim, due) -> to.put(claim, "", due));
+  /** Returns the key of a JOB once it is due. */
+  String dueKey(String job) {
+    return prefix + job;
   }
 
-  private void add(
-      Duration delay, int attempts, Consumer<String> putJob, BiConsumer<String, Expiry> putDelay) {
-    if (delay.compareTo(Duration.ofMillis(1)) < 0) {
-      putJob.accept(prefix + nextName(0, attempts));
-      return;
-    }
-    // The cluster's clock ends the delay; the time in the key only orders the jobs.
-    Expiry due = Expiry.after(delay);
-    String key = prefix + nextName(delay.toMillis(), attempts);
-    putJob.accept(key);
-    putDelay.accept(key + CLAIM, due);
+  /** Returns the key of a JOB while it waits. */
+  String waitingKey(String job) {
+    return waitingPrefix + job;
   }
 
-  private static synchronized String nextName(long delayMillis, int attempts) {
-    long now = System.currentTimeMillis();
-    sequence = now > lastMillis ? 0 : sequence + 1;
-    lastMillis = Math.max(now, lastMillis);
-    long random = RANDOM.nextLong();
-    return String.format(
-        Locale.ROOT,
-        "%013d-%08x-%04x-8000-%04x-%012x",
-        lastMillis + delayMillis,
-        sequence,
-        Math.min(attempts, MAX_ATTEMPTS),
-        random >>> 48,
-        random & 0xffff_ffff_ffffL);
+  /** Returns the key whose value is the JOB with an ID. */
+  String idKey(String hash) {
+    return idPrefix + hash;
+  }
+
+  /** Returns the JOB in either of its keys. */
+  String jobOf(String key) {
+    return key.substring(prefix.length());
+  }
+
+  /** Returns all keys that belong to a job that is due. */
+  List<String> keysOf(String key) {
+    String hash = hashOf(key);
+    return hash == null
+        ? List.of(key + CLAIM, key + TRIES, key)
+        : List.of(key + CLAIM, key + TRIES, key, idKey(hash));
+  }
+
+  long dueMillis(String key) {
+    return Long.parseLong(jobOf(key).substring(0, TIME_DIGITS));
   }
 
   /** Returns the number of attempts made before the job was requeued under this key. */
-  int earlierAttempts(String job) {
-    String rest = job.substring(prefix.length() + ATTEMPTS_OFFSET);
-    return rest.matches("[0-9a-f]{4}-8.*") ? Integer.parseInt(rest.substring(0, 4), 16) : 0;
+  int earlierAttempts(String key) {
+    String rest = jobOf(key).substring(ATTEMPTS_OFFSET);
+    return COUNTED_ATTEMPTS.matcher(rest).matches() ? HexFormat.fromHexDigits(rest, 0, 4) : 0;
   }
 
-  /** Returns a key that follows the jobs that are due by the local clock, and precedes the rest. */
-  String endOfPresent() {
-    return prefix + String.format(Locale.ROOT, "%013d~", now());
+  /** Returns the hash of a job's ID; null if it has none. */
+  @Nullable String hashOf(String key) {
+    String job = jobOf(key);
+    return job.charAt(ID_MARK_OFFSET) == '+'
+        ? job.substring(TIME_DIGITS + 1, ATTEMPTS_OFFSET - 1)
+            + job.substring(ID_MARK_OFFSET - 4, ID_MARK_OFFSET)
+            + job.substring(ID_MARK_OFFSET + 1)
+        : null;
   }
 
-  private static synchronized long now() {
-    return Math.max(lastMillis, System.currentTimeMillis());
+  /** Returns the key under which a job waits until another time. */
+  String postponed(String key, long dueMillis) {
+    return waitingKey(time(dueMillis) + jobOf(key).substring(TIME_DIGITS));
+  }
+
+  static String hash(String id) {
+    try {
+      byte[] digest = MessageDigest.getInstance("SHA-256").digest(Codec.strings().encode(id));
+      return HEX.formatHex(digest, 0, HASH_BYTES);
+    } catch (NoSuchAlgorithmException e) {
+      throw new AssertionError("every Java platform has SHA-256", e);
+    }
+  }
+
+  /** Returns a new JOB without an ID. */
+  static String job(long dueMillis, int sequence, int attempts) {
+    return job(
+        dueMillis, HEX.toHexDigits(sequence) + HEX.toHexDigits(RANDOM.nextLong()), '-', attempts);
+  }
+
+  /** Returns the JOB for an ID. */
+  static String job(long dueMillis, String hash, int attempts) {
+    return job(dueMillis, hash, '+', attempts);
+  }
+
+  private static String job(long dueMillis, String digits, char mark, int attempts) {
+    return String.format(
+        Locale.ROOT,
+        "%s-%s-%04x-8000-%s%c%s",
+        time(dueMillis),
+        digits.substring(0, 8),
+        Math.min(attempts, MAX_ATTEMPTS),
+        digits.substring(8, 12),
+        mark,
+        digits.substring(12));
+  }
+
+  private static String time(long millis) {
+    return String.format(Locale.ROOT, "%013d", millis);
   }
 }

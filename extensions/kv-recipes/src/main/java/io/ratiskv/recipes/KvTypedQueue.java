@@ -8,7 +8,9 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.Tx;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A {@link KvWorkQueue} whose jobs are values of one type. Create it with {@link
@@ -42,7 +44,7 @@ public final class KvTypedQueue<T> {
     return add(to, job, Duration.ZERO);
   }
 
-  /** Adds a delayed job to a transaction. The delay starts when the transaction applies. */
+  /** Adds a delayed job to a transaction. The delay starts at this call. */
   public Transaction add(Transaction to, T job, Duration delay) {
     return queue.addBytes(to, codec.encode(requireNonNull(job, "job")), delay);
   }
@@ -52,9 +54,31 @@ public final class KvTypedQueue<T> {
     add(to, job, Duration.ZERO);
   }
 
-  /** Adds a delayed job inside {@link KvClient#transact}. The delay starts at the commit. */
+  /** Adds a delayed job inside {@link KvClient#transact}. The delay starts at this call. */
   public void add(Tx to, T job, Duration delay) {
     queue.addBytes(to, codec.encode(requireNonNull(job, "job")), delay);
+  }
+
+  /** Adds or replaces the job with an ID; see {@link KvWorkQueue#schedule}. */
+  public void schedule(Tx in, String id, T job, Instant due) {
+    queue.scheduleBytes(in, id, codec.encode(requireNonNull(job, "job")), due);
+  }
+
+  /**
+   * Removes the job with an ID, and returns whether there is one; see {@link KvWorkQueue#cancel}.
+   */
+  public boolean cancel(Tx in, String id) {
+    return queue.cancel(in, id);
+  }
+
+  /** Returns when the job with an ID is due; see {@link KvWorkQueue#due}. */
+  public Optional<Instant> due(Tx in, String id) {
+    return queue.due(in, id);
+  }
+
+  /** Streams the unfinished jobs. Close the stream; see {@link KvWorkQueue#list}. */
+  public Stream<Item<T>> list() {
+    return queue.list().map(item -> new Item<>(item, codec));
   }
 
   /** Returns the number of unfinished jobs; see {@link KvWorkQueue#size}. */
@@ -70,6 +94,46 @@ public final class KvTypedQueue<T> {
   /** Takes the next job if one is available within the timeout; see {@link KvWorkQueue#tryTake}. */
   public Optional<Job<T>> tryTake(Duration timeout) throws InterruptedException {
     return queue.tryTake(timeout).map(job -> new Job<>(job, codec));
+  }
+
+  /**
+   * An unfinished job, as {@link #list} has found it. Immutable.
+   *
+   * @param <T> the type of its value
+   */
+  public static final class Item<T> {
+    private final KvWorkQueue.Item item;
+    private final Codec<T> codec;
+
+    private Item(KvWorkQueue.Item item, Codec<T> codec) {
+      this.item = item;
+      this.codec = codec;
+    }
+
+    /**
+     * Decodes and returns the job's value.
+     *
+     * @throws DecodingException if the codec cannot read it. The listing can continue
+     */
+    public T value() {
+      return item.decode(codec);
+    }
+
+    /** Returns when the job is or was due. Without a delay, that is when it was added. */
+    public Instant due() {
+      return item.due();
+    }
+
+    /** Returns how many attempts have begun, including one that is in progress. */
+    public int attempts() {
+      return item.attempts();
+    }
+
+    /** Returns a description without the job's value. */
+    @Override
+    public String toString() {
+      return item.toString();
+    }
   }
 
   /**
@@ -90,7 +154,8 @@ public final class KvTypedQueue<T> {
      * Decodes and returns the job's value.
      *
      * @throws DecodingException if the codec cannot read it. Closing the job then counts as a
-     *     failed attempt, so an unreadable job blocks no others
+     *     failed attempt, so an unreadable job blocks no others. To leave it to a newer worker,
+     *     call {@link #retry}
      */
     public T value() {
       return job.decode(codec);
@@ -124,6 +189,13 @@ public final class KvTypedQueue<T> {
     /** Removes the job if the transaction commits; see {@link KvWorkQueue.Job#finish(Tx)}. */
     public void finish(Tx in) {
       job.finish(in);
+    }
+
+    /**
+     * Delays the job's next attempt if the transaction commits; see {@link KvWorkQueue.Job#retry}.
+     */
+    public void retry(Tx in, Duration delay) {
+      job.retry(in, delay);
     }
 
     /** Releases the job. Unless it was finished, it is retried or moved to the dead letters. */

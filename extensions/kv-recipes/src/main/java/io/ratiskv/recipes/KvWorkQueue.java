@@ -18,9 +18,12 @@ import io.ratiskv.internal.OperatorCalls;
 import io.ratiskv.recipes.JobClaims.Attempt;
 import io.ratiskv.recipes.JobClaims.Claim;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A durable work queue for workers in several processes. A job stays in the queue until a worker
@@ -37,6 +40,10 @@ import java.util.stream.Stream;
  * different processes are ordered by their clocks. A job that is closed without being finished
  * moves to the end of the queue and is retried with backoff.
  *
+ * <p>A delayed or {@linkplain #schedule scheduled} job is due at an instant, in whole milliseconds.
+ * It is delivered once the clock of any worker has reached that instant. A delay starts at the
+ * call, by the producer's clock, and runs on while the cluster is down.
+ *
  * <p>The writes in the transaction that finishes a job take effect exactly once. Other effects,
  * such as sending an email, can happen more than once.
  */
@@ -46,7 +53,9 @@ public final class KvWorkQueue {
 
   private final KvClient kv;
   private final String name;
+  private final Duration ttl;
   private final JobKeys keys;
+  private final JobWriter writer;
   private final JobClaims claims;
   private final RetryPolicy retries;
   private final IdleWorkers idle;
@@ -58,21 +67,29 @@ public final class KvWorkQueue {
    * @param ttl how long a crashed worker keeps its job; at least 1 second. Jobs may take longer
    */
   public KvWorkQueue(KvClient kv, String name, Duration ttl) {
-    this.kv = requireNonNull(kv, "kv");
+    this(requireNonNull(kv, "kv"), name, Recipes.ttl(ttl), JobClock.SYSTEM, RetryPolicy.DEFAULT);
+  }
+
+  private KvWorkQueue(KvClient kv, String name, Duration ttl, JobClock clock, RetryPolicy retries) {
+    this.kv = kv;
     this.name = name;
+    this.ttl = ttl;
     this.keys = new JobKeys(name);
-    this.claims = new JobClaims(kv, keys, Recipes.ttl(ttl));
-    this.retries = RetryPolicy.DEFAULT;
-    this.idle = new IdleWorkers(kv, keys, claims.crowd(), this::claim);
+    this.writer = new JobWriter(keys, clock);
+    this.claims = new JobClaims(kv, keys, clock, ttl);
+    this.retries = retries;
+    this.idle = new IdleWorkers(kv, keys, clock, claims, this::claim);
   }
 
   private KvWorkQueue(KvWorkQueue queue, RetryPolicy retries) {
     this.kv = queue.kv;
     this.name = queue.name;
+    this.ttl = queue.ttl;
     this.keys = queue.keys;
+    this.writer = queue.writer;
     this.claims = queue.claims;
     this.retries = retries;
-    this.idle = new IdleWorkers(kv, keys, claims.crowd(), this::claim);
+    this.idle = new IdleWorkers(kv, keys, writer.clock(), claims, this::claim);
   }
 
   /**
@@ -98,6 +115,17 @@ public final class KvWorkQueue {
     }
     return new KvWorkQueue(
         this, retries.withDeadLetters(maxAttempts, new JobKeys(deadLetterQueue)));
+  }
+
+  /**
+   * Returns a view of this queue that uses another clock for delays, backoff and due times, so that
+   * a test can advance the time. The next take then receives a job that has become due, and a
+   * worker that is already waiting does so within a second. TTLs and timeouts keep the real time.
+   *
+   * @param clock thread-safe, and between 1970 and 2286. All producers and workers need the same
+   */
+  public KvWorkQueue withClock(InstantSource clock) {
+    return new KvWorkQueue(kv, name, ttl, new JobClock(requireNonNull(clock, "clock")), retries);
   }
 
   /** Returns a view of this queue whose jobs are values that the codec converts. */
@@ -131,9 +159,9 @@ public final class KvWorkQueue {
     return add(to, text, Duration.ZERO);
   }
 
-  /** Adds a delayed job to a transaction. The delay starts when the transaction applies. */
+  /** Adds a delayed job to a transaction. The delay starts at this call. */
   public Transaction add(Transaction to, String text, Duration delay) {
-    return addBytes(to, Codec.strings().encode(requireNonNull(text, "text")), delay);
+    return addBytes(to, encode(text), delay);
   }
 
   /** Adds a job inside {@link KvClient#transact}. It is queued if and only if that commits. */
@@ -141,19 +169,61 @@ public final class KvWorkQueue {
     add(to, text, Duration.ZERO);
   }
 
-  /** Adds a delayed job inside {@link KvClient#transact}. The delay starts at the commit. */
+  /** Adds a delayed job inside {@link KvClient#transact}. The delay starts at this call. */
   public void add(Tx to, String text, Duration delay) {
-    addBytes(to, Codec.strings().encode(requireNonNull(text, "text")), delay);
+    addBytes(to, encode(text), delay);
   }
 
   void addBytes(Tx to, byte[] payload, Duration delay) {
-    keys.add(to, payload, delay);
+    var _ = writer.add(to::put, null, payload, delay, 0);
   }
 
   Transaction addBytes(Transaction to, byte[] payload, Duration delay) {
-    Transaction job = keys.add(new Transaction(), payload, delay, 0);
+    Transaction job = new Transaction();
+    var _ = writer.add(job::put, null, payload, delay, 0);
     OperatorCalls.get().markJob(job);
     return to.include(job);
+  }
+
+  /**
+   * Adds a job that has an ID and is due at an instant, if and only if the transaction commits. It
+   * {@linkplain #cancel cancels} any unfinished job with the same ID. The ID lasts until the job is
+   * finished, cancelled or a dead letter. Jobs that are due in the same millisecond have no order.
+   *
+   * @param id any text. The queue stores only its hash
+   * @param due from 1970 to 2286; rounded down to a millisecond. A job that is already due precedes
+   *     the jobs that were added after that instant
+   */
+  public void schedule(Tx in, String id, String text, Instant due) {
+    scheduleBytes(in, id, encode(text), due);
+  }
+
+  void scheduleBytes(Tx in, String id, byte[] payload, Instant due) {
+    writer.schedule(in, hash(id), payload, requireNonNull(due, "due"));
+  }
+
+  /**
+   * Removes the unfinished job with an ID if the transaction commits, and returns whether there is
+   * one. A worker that has taken the job is not stopped, but can neither finish nor retry it.
+   */
+  public boolean cancel(Tx in, String id) {
+    return writer.cancel(in, hash(id));
+  }
+
+  /**
+   * Returns when the next or current attempt of the job with an ID is due. Empty if no unfinished
+   * job has the ID.
+   */
+  public Optional<Instant> due(Tx in, String id) {
+    return writer.due(in, hash(id));
+  }
+
+  private static byte[] encode(String text) {
+    return Codec.strings().encode(requireNonNull(text, "text"));
+  }
+
+  private static String hash(String id) {
+    return JobKeys.hash(requireNonNull(id, "id"));
   }
 
   /**
@@ -161,9 +231,21 @@ public final class KvWorkQueue {
    * Scans the keys of all jobs.
    */
   public long size() {
-    try (Stream<Entry> all = kv.scan(Scan.of(keys.range()).keysOnly())) {
-      return all.map(Entry::keyAsString).filter(keys::isJob).count();
+    try (Stream<Entry> all = kv.scan(Scan.of(keys.all()).keysOnly())) {
+      return all.map(Entry::keyAsString)
+          .filter(key -> keys.isJob(key) || keys.isWaiting(key))
+          .count();
     }
+  }
+
+  /**
+   * Streams the unfinished jobs from one snapshot, with the rules of {@link KvClient#scan(Scan)}.
+   * Close the stream. The jobs that workers can take or have taken come first, and then those that
+   * wait. Each part is ordered by due time.
+   */
+  @SuppressWarnings("StreamResourceLeak") // Closing the result closes the scan.
+  public Stream<Item> list() {
+    return kv.scan(keys.all()).gather(JobListing.items(keys));
   }
 
   /**
@@ -178,8 +260,7 @@ public final class KvWorkQueue {
 
   /**
    * Takes the next job if one is available within the timeout. Each call to the cluster can take up
-   * to the client's timeout in addition. Before an instance first returns no job from a queue with
-   * thousands of delayed jobs, it reads all their keys, which can also exceed the timeout.
+   * to the client's timeout in addition.
    *
    * @param timeout zero or negative to take a job only if one is free now
    */
@@ -209,12 +290,14 @@ public final class KvWorkQueue {
         return attempt;
       }
       int failed = attempt(claim) - 1;
-      if (claim.tries() <= CRASHES_IN_PLACE && !retries.isExhausted(failed)) {
+      // Without a crash, the last worker has chosen this attempt, even if it exceeds the limit.
+      boolean hasCrashed = claim.tries() > 1;
+      if (!hasCrashed || (claim.tries() <= CRASHES_IN_PLACE && !retries.isExhausted(failed))) {
         return attempt;
       }
       try (PendingClaim pending = claims.undelivered(claim)) {
         try {
-          var _ = kv.commit(claim.remove(retries.requeue(keys, claim.payload(), failed)));
+          var _ = kv.commit(retries.requeue(writer, claim, failed));
         } catch (LimitExceededException e) {
           // The store is full. Delivering the job is the only way to make progress.
           pending.keep();
@@ -230,6 +313,44 @@ public final class KvWorkQueue {
     return keys.earlierAttempts(claim.key()) + claim.tries();
   }
 
+  /** An unfinished job, as {@link #list} has found it. Immutable. */
+  public static final class Item {
+    private final Entry job;
+    private final Instant due;
+    private final int attempts;
+
+    Item(Entry job, Instant due, int attempts) {
+      this.job = job;
+      this.due = due;
+      this.attempts = attempts;
+    }
+
+    /** Returns the job's text. */
+    public String text() {
+      return new String(job.value(), UTF_8);
+    }
+
+    <T> T decode(Codec<T> codec) {
+      return codec.decode(job.value(), job.keyAsString());
+    }
+
+    /** Returns when the job is or was due. Without a delay, that is when it was added. */
+    public Instant due() {
+      return due;
+    }
+
+    /** Returns how many attempts have begun, including one that is in progress. */
+    public int attempts() {
+      return attempts;
+    }
+
+    /** Returns a description without the job's text. */
+    @Override
+    public String toString() {
+      return "Item[due=" + due + ", attempts=" + attempts + "]";
+    }
+  }
+
   /** A job that a worker has taken. Any thread may use and close it. */
   public static final class Job implements AutoCloseable {
     private final KvWorkQueue queue;
@@ -239,6 +360,9 @@ public final class KvWorkQueue {
 
     /** Whether a function of transact has finished the job. It may not have committed. */
     private volatile boolean mayBeFinished;
+
+    /** The key that the last call of {@link #retry} has written; null if there was no call. */
+    private volatile @Nullable String retriedAs;
 
     private Job(KvWorkQueue queue, Claim claim) {
       this.queue = queue;
@@ -268,7 +392,10 @@ public final class KvWorkQueue {
       return claim.token();
     }
 
-    /** Returns whether this worker still has the job; false as soon as another may have it. */
+    /**
+     * Returns whether this worker still has the job; false as soon as another may have it. It does
+     * not notice that the job was {@linkplain #cancel cancelled} or replaced.
+     */
     public boolean isHeld() {
       return !isClosed.get() && claim.lease().isHeld();
     }
@@ -283,7 +410,8 @@ public final class KvWorkQueue {
      *
      * @param effects must not cover the keys of this queue with a selection or a range deletion;
      *     this method adds to it
-     * @return false if another worker may have the job, or a condition of {@code effects} failed
+     * @return false if another worker may have the job, it was cancelled, or a condition of {@code
+     *     effects} failed
      * @throws KvException if the cluster is unavailable or rejects the request; see its outcome
      * @throws IllegalStateException if the effects use {@link Transaction#otherwise}
      */
@@ -299,12 +427,34 @@ public final class KvWorkQueue {
      * Removes the job from the queue if and only if {@link KvClient#transact} commits. The job must
      * still be closed.
      *
-     * @throws LeaseEndedException if the job is already finished or another worker may have it; the
-     *     transaction then cannot commit
+     * @throws LeaseEndedException if the job is already finished or cancelled, or another worker
+     *     may have it; the transaction then cannot commit
      */
     public void finish(Tx in) {
       mayBeFinished = true;
       claim.remove(in);
+    }
+
+    /**
+     * Ends this attempt and adds the next one after a delay, if and only if the transaction
+     * commits. The job keeps its ID, and this attempt counts. The job is delivered again even if it
+     * has reached the limit of {@link #withDeadLetters}. It must still be closed.
+     *
+     * @param delay up to 100 years; it starts at this call
+     * @throws LeaseEndedException as {@link #finish(Tx)} does
+     */
+    public void retry(Tx in, Duration delay) {
+      JobWriter.check(delay);
+      finish(in);
+      // The next attempt replaces any that this transaction has added before.
+      String hash = queue.keys.hashOf(claim.key());
+      String earlier = retriedAs;
+      if (hash != null) {
+        var _ = queue.writer.cancel(in, hash);
+      } else if (earlier != null) {
+        in.delete(earlier);
+      }
+      retriedAs = queue.writer.add(in::put, hash, claim.payload(), delay, attempt());
     }
 
     /**
@@ -323,8 +473,8 @@ public final class KvWorkQueue {
       if (isFinished) {
         Recipes.close(claim.lease());
       } else {
-        Transaction retry = queue.retries.requeue(queue.keys, claim.payload(), attempt());
-        Recipes.commitAndClose(claim.remove(retry), claim.lease());
+        Recipes.commitAndClose(
+            queue.retries.requeue(queue.writer, claim, attempt()), claim.lease());
       }
     }
   }

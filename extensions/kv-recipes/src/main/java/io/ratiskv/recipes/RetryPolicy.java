@@ -1,7 +1,7 @@
 package io.ratiskv.recipes;
 
-import io.ratiskv.client.Expiry;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.recipes.JobClaims.Claim;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -27,10 +27,8 @@ record RetryPolicy(
       throw new IllegalArgumentException(
           "backoff must satisfy 0 <= first <= max, got first " + first + " and max " + max);
     }
-    if (!max.isZero()) {
-      // Validate the delay now rather than at the first retry.
-      var _ = Expiry.after(max);
-    }
+    // Validate the delay now rather than at the first retry.
+    JobWriter.check(max);
     return new RetryPolicy(0, first, max, maxAttempts, deadLetters);
   }
 
@@ -47,12 +45,21 @@ record RetryPolicy(
   }
 
   /**
-   * Returns a transaction that adds a failed job to the end of its queue or to the dead letters.
+   * Returns a transaction that moves a failed job to the end of its queue, or without its ID to the
+   * dead letters.
    */
-  Transaction requeue(JobKeys queue, byte[] payload, int failedAttempts) {
-    return deadLetters != null && isExhausted(failedAttempts)
-        ? deadLetters.add(new Transaction(), payload, Duration.ZERO, 0)
-        : queue.add(new Transaction(), payload, delay(failedAttempts), failedAttempts);
+  Transaction requeue(JobWriter queue, Claim job, int failedAttempts) {
+    // The removal comes first, because the next attempt writes the key of the ID again.
+    Transaction move = job.remove(new Transaction());
+    if (deadLetters != null && isExhausted(failedAttempts)) {
+      var _ =
+          new JobWriter(deadLetters, queue.clock())
+              .add(move::put, null, job.payload(), Duration.ZERO, 0);
+    } else {
+      String hash = queue.keys().hashOf(job.key());
+      var _ = queue.add(move::put, hash, job.payload(), delay(failedAttempts), failedAttempts);
+    }
+    return move;
   }
 
   Duration delay(int failedAttempts) {

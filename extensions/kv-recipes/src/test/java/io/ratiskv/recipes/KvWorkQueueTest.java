@@ -1,5 +1,6 @@
 package io.ratiskv.recipes;
 
+import static io.ratiskv.recipes.Background.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -15,6 +16,7 @@ import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +24,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -153,6 +156,29 @@ class KvWorkQueueTest {
       queue.add("after");
       assertThat(waiting.get(30, TimeUnit.SECONDS).text()).isEqualTo("after");
     }
+  }
+
+  @Test
+  void aWorkerKeepsWaitingIfAJobBecomesDueDuringAnOutage(TestCluster cluster, KvClient kv)
+      throws Exception {
+    AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH);
+    KvClient impatient = kv.withTimeout(Duration.ofSeconds(3));
+    KvWorkQueue queue = new KvWorkQueue(impatient, "outage", TTL).withClock(now::get);
+    queue.add("reminder", Duration.ofDays(1));
+    Background<KvWorkQueue.Job> worker = Background.start(queue::take);
+    eventually(() -> worker.isIn(FreeJobs.class));
+    // Write enough that the watch has started.
+    for (int i = 0; i < 50; i++) {
+      kv.put("other", "x");
+    }
+
+    List<String> servers = cluster.servers();
+    servers.forEach(cluster::kill);
+    now.set(Instant.EPOCH.plus(Duration.ofDays(1)));
+    eventually(() -> worker.isIn(WaitingJobs.class));
+    eventually(() -> !worker.isIn(WaitingJobs.class));
+    servers.forEach(cluster::restart);
+    assertThat(worker.result().text()).isEqualTo("reminder");
   }
 
   /** Finishes the job, if there is one, and returns the number of jobs finished. */

@@ -7,7 +7,9 @@ import io.ratiskv.client.If;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.client.Tx;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /** For each recipe, a client workload and the invariants that must hold under any fault. */
 final class RecipeModels {
@@ -213,21 +216,52 @@ final class RecipeModels {
     }
   }
 
+  /** Each job is either finished or cancelled, and only once. */
   private static final class Queue implements Model {
     private final Set<String> added = ConcurrentHashMap.newKeySet();
+    private volatile String lastScheduled = "";
 
     @Override
     public boolean step(Actor actor) throws InterruptedException {
       KvWorkQueue queue = new KvWorkQueue(actor.kv(), "queue", TTL);
-      if (actor.random().nextInt(3) == 0) {
-        String id = UUID.randomUUID().toString();
-        queue.add(id, Duration.ofMillis(actor.random().nextBoolean() ? 0 : 20));
-        added.add(id);
+      String id = UUID.randomUUID().toString();
+      Duration delay = Duration.ofMillis(actor.random().nextBoolean() ? 0 : 20);
+      switch (actor.random().nextInt(6)) {
+        case 0 -> {
+          queue.add(id, delay);
+          added.add(id);
+        }
+        case 1 -> {
+          run(actor, tx -> queue.schedule(tx, id, id, Instant.now().plus(delay)));
+          added.add(id);
+          lastScheduled = id;
+        }
+        case 2 -> run(actor, tx -> cancel(queue, tx, lastScheduled));
+        default -> {}
       }
       try (KvWorkQueue.Job job = queue.tryTake(Duration.ofMillis(50)).orElse(null)) {
         actor.mayPause();
+        if (job != null && actor.random().nextInt(5) == 0) {
+          run(actor, tx -> job.retry(tx, delay));
+          return false;
+        }
         return job != null && actor.random().nextInt(5) > 0 && finish(job);
       }
+    }
+
+    private static void cancel(KvWorkQueue queue, Tx in, String id) {
+      if (queue.cancel(in, id)) {
+        in.increment("done/" + id, 1);
+      }
+    }
+
+    private static void run(Actor actor, Consumer<Tx> function) {
+      actor
+          .kv()
+          .transact(tx -> {
+            function.accept(tx);
+            return null;
+          });
     }
 
     private static boolean finish(KvWorkQueue.Job job) {
@@ -242,6 +276,7 @@ final class RecipeModels {
         return queue.size() == 0;
       });
       added.forEach(id -> assertThat(kv.get("done/" + id).valueAsString()).isEqualTo("1"));
+      assertThat(kv.count(KeyRange.prefix("queue#"))).isZero();
     }
   }
 }
