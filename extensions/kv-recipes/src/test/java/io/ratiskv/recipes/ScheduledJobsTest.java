@@ -152,6 +152,18 @@ class ScheduledJobsTest {
   }
 
   @Test
+  void aWorkerDoesNotPromoteAJobThatWasCancelledAfterItsScan() {
+    run(tx -> queue.schedule(tx, "id", "obsolete", LATER));
+    JobMoves promotion = new JobMoves();
+    try (Stream<Entry> waiting = kv.scan(new JobKeys("jobs").all())) {
+      assertThat(promotion.add(waiting.findFirst().orElseThrow(), "promoted")).isTrue();
+    }
+    assertThat(cancel("id")).isTrue();
+    promotion.commit(kv);
+    assertThat(kv.count(KeyRange.all())).isZero();
+  }
+
+  @Test
   void aJobKeepsItsIdThroughFailuresAndCrashesUntilItIsADeadLetter() throws Exception {
     KvWorkQueue workers = queue.withRetryBackoff(HOUR, HOUR).withDeadLetters(4, "dead");
     run(tx -> queue.schedule(tx, "id", "bad", START));
