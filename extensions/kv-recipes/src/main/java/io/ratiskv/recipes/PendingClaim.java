@@ -64,14 +64,8 @@ final class PendingClaim implements AutoCloseable {
     return lease;
   }
 
-  /**
-   * Sends a request that may claim a job, and records its id if the outcome is unknown.
-   *
-   * @param candidate the job; null if the servers select it
-   */
-  <R extends @Nullable Object> R send(@Nullable String candidate, Supplier<R> call) {
-    job = candidate;
-    version = 0;
+  /** Sends a request that may claim a job, and records its id if the outcome is unknown. */
+  <R extends @Nullable Object> R send(Supplier<R> call) {
     try {
       return call.get();
     } catch (KvException e) {
