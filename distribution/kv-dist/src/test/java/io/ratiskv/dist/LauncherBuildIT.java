@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.testing.Slow;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,20 +24,37 @@ class LauncherBuildIT {
       boolean isInstalled, String expected, @TempDir Path directory) throws Exception {
     String script =
         """
-        mkdir bin 'the checkout'
+        mkdir -p bin 'the checkout/distribution'
         ln -s /usr/bin/* bin
         rm -f bin/mvn
-        cp "$1" 'the checkout'
+        cp "$1/kv" 'the checkout'
+        cp "$1/distribution/build-checkout.sh" 'the checkout/distribution'
         touch 'the checkout/pom.xml'
         echo 'echo "built by ${0##*/}."; exit 1' > 'the checkout/mvnw'
         chmod +x 'the checkout/mvnw'
         if $2; then cp 'the checkout/mvnw' bin/mvn; fi
         PATH=$PWD/bin JAVA_HOME=$3 "$BASH" 'the checkout/kv' --version 2>&1 || echo "exit code $?"
         """;
+    Path checkout = Path.of("../..").toAbsolutePath();
+
+    assertThat(Bash.run(directory, script, checkout, isInstalled, System.getProperty("java.home")))
+        .contains("built by " + expected + ".")
+        .endsWith("exit code 8\n");
+  }
+
+  @Test
+  void anInstallationWithoutItsJarsIsReportedAsIncomplete(@TempDir Path directory)
+      throws Exception {
+    String script =
+        """
+        mkdir bin lib
+        cp "$1" bin
+        JAVA_HOME=$2 bin/kv --version 2>&1 || echo "exit code $?"
+        """;
     Path launcher = Packages.TREE.resolve("bin/kv");
 
-    assertThat(Bash.run(directory, script, launcher, isInstalled, System.getProperty("java.home")))
-        .contains("built by " + expected + ".")
+    assertThat(Bash.run(directory, script, launcher, System.getProperty("java.home")))
+        .contains("lib is incomplete")
         .endsWith("exit code 8\n");
   }
 
