@@ -42,7 +42,12 @@ goto word
 
 :run
 "%_kv_java%" "-Djdk.serialFilter=!*" --enable-native-access=ALL-UNNAMED -Dsun.misc.unsafe.memory.access=allow %_kv_flags% %KV_JAVA_OPTS% -cp "%_kv_jars%" io.ratiskv.cli.WindowsMain
-exit /b %errorlevel%
+if not %errorlevel%==1 exit /b %errorlevel%
+
+rem Java also exits with 1 if it does not start, which must not be taken for a missing key.
+"%_kv_java%" %_kv_flags% %KV_JAVA_OPTS% -version >nul 2>&1
+if errorlevel 1 exit /b 8
+exit /b 1
 
 :changed
 echo error: cmd.exe has changed an argument: put it in double quotes, instead of using carets 1>&2

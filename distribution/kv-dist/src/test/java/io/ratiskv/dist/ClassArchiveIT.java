@@ -31,7 +31,7 @@ class ClassArchiveIT {
         *' selftest')
           echo $$ >> "$test/selftests"
           until [ -e "$test/finish" ] || [ ! -e "$test" ]; do sleep 0.05; done ;;
-        -Xshare:dump*) [ ! -e "$test/cannot-dump" ] && echo classes > "${3#*=}" ;;
+        -Xshare:dump*) [[ ! -e $test/cannot-dump && -z $JAVA_TOOL_OPTIONS ]] && echo classes > "${3#*=}" ;;
         *-XX:SharedArchiveFile=*) echo with archive ;;
         *) echo without archive ;;
       esac
@@ -159,6 +159,14 @@ class ClassArchiveIT {
     run("touch finish cannot-dump; kv --create-class-archive || rm cannot-dump");
 
     assertThat(run("kv --create-class-archive; kv get a")).isEqualTo("with archive\n");
+  }
+
+  @Test
+  void theUsersFlagsDoNotReachTheCreationAndAnAotCacheReplacesTheArchive() throws Exception {
+    run("touch finish; JAVA_TOOL_OPTIONS=-XX:+UseG1GC kv --create-class-archive");
+
+    assertThat(run("kv get a; JDK_JAVA_OPTIONS=-XX:AOTCache=app.aot kv get a 2>&1"))
+        .isEqualTo("with archive\nwithout archive\n");
   }
 
   private String run(String script) throws IOException, InterruptedException {

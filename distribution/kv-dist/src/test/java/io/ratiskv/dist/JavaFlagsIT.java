@@ -1,0 +1,65 @@
+package io.ratiskv.dist;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ratiskv.testing.Slow;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests how the launcher treats the JVM flags in the user's environment. */
+@Slow
+class JavaFlagsIT {
+  private static final String INSTALL =
+      "cp -r \"$1/bin\" .; ln -s \"$1/lib\" lib; touch cache; shift\n";
+
+  @TempDir Path directory;
+
+  @ParameterizedTest
+  @CsvSource({"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"})
+  void aCommandRunsWithTheCollectorThatTheEnvironmentSelects(String variable) throws Exception {
+    assertThat(run("env $1=-XX:+UseG1GC bin/kv --version", variable)).startsWith("kv ");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "get, KV_JAVA_OPTS=-XX:+UseG1Gc, Unrecognized VM option",
+    "get, JAVA_TOOL_OPTIONS=-XX:+UseG1GC -XX:+UseSerialGC, garbage collectors",
+    "get, JDK_JAVA_OPTIONS=-javaagent:missing.jar, missing.jar",
+    "get, _JAVA_OPTIONS=-Xmx1k, heap",
+    "server, KV_SERVER_JAVA_OPTS=-Xms2g -Xmx1g, heap"
+  })
+  void flagsThatKeepJavaFromStartingGiveExitCode8(String command, String setting, String reason)
+      throws Exception {
+    String printed =
+        run("env \"$2\" bin/kv $1 --help 2>&1 > out || echo \"exit code $?\"", command, setting);
+
+    assertThat(printed)
+        .contains("Java does not start", reason)
+        .doesNotContain("kv.Absent")
+        .endsWith("exit code 8\n");
+    assertThat(directory.resolve("out")).isEmptyFile();
+  }
+
+  @Test
+  void checkingTheFlagsStartsNoAgentAndOpensNoLogOfAServer() throws Exception {
+    String script =
+        """
+        mkdir logs
+        export KV_SERVER_JAVA_OPTS=-Xlog:gc:file=logs/gc-%p
+        export KV_JAVA_OPTS=-XX:StartFlightRecording=filename=logs/recording-%p
+        bin/kv server --help > out
+        ls logs
+        """;
+
+    assertThat(run(script)).matches("gc-\\d+\nrecording-\\d+\n");
+  }
+
+  private String run(String script, Object... arguments) throws Exception {
+    Object[] all = Stream.concat(Stream.of(Packages.TREE), Stream.of(arguments)).toArray();
+    return Bash.run(directory, INSTALL + script, all);
+  }
+}
