@@ -85,11 +85,12 @@ class DataCommandsTest {
     kv("put", key, value);
 
     assertThat(kv("get", key).out()).isEqualTo(value);
-    assertThat(kv("scan").out()).isEqualTo(key + "\t" + value + "\n");
+    assertThat(kv("scan").out()).isEqualTo(key + "\t" + value.replace("\n", "\\x0a") + "\n");
     assertThat(kv("export").out()).contains("\\u001b[2K\177\233é");
     assertThat(Run.onTerminal(environment, "get", key).out()).isEqualTo(shown);
-    assertThat(Run.onTerminal(environment, "scan").out()).isEqualTo("k\\x07\t" + shown + "\n");
-    assertThat(Run.onTerminal(environment, "txn", "get", key).out()).contains(shown);
+    String line = "k\\x07\t" + shown.replace("\n", "\\x0a") + "\n";
+    assertThat(Run.onTerminal(environment, "scan").out()).isEqualTo(line);
+    assertThat(Run.onTerminal(environment, "txn", "get", key).out()).isEqualTo(line);
     assertThat(
             List.of(
                 Run.onTerminal(environment, "export"),
@@ -235,6 +236,18 @@ class DataCommandsTest {
     assertThat(kv("scan", "--descending", "--limit", "2", "--keys").out()).isEqualTo("c\nb\n");
     assertThat(kv("scan", "--count", "--from", "a/2").out()).isEqualTo("3\n");
     assertThat(kv("scan", "none")).isEqualTo(new Result(0, "", ""));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"scan", "scan --stale", "get a\tb c", "txn get a\tb get c"})
+  void aValueWithLineBreaksDoesNotLookLikeFurtherKeys(String command) {
+    kv("put", "a\tb", "\nto do:\r\nd\té");
+    kv("put", "c", "done");
+
+    Result lines = kv(command.split(" "));
+    assertThat(lines.out()).isEqualTo("a\\x09b\t\\x0ato do:\\x0d\\x0ad\té\nc\tdone\n");
+    assertThat(lines.err()).containsOnlyOnce("--json keeps them");
+    assertThat(kv((command + " --json").split(" ")).out()).contains("\\nto do:\\r\\nd\\té");
   }
 
   @Test

@@ -18,7 +18,8 @@ import picocli.CommandLine.Parameters;
     header = "Prints the values of keys.",
     description = {
       "For one key, prints its value unchanged. On a terminal, it adds a newline and shows control characters as \\xNN.",
-      "For several keys, reads them atomically and prints one line each: key, tab, value.",
+      "For several keys, reads them atomically and prints one line each: key, tab, value. "
+          + PrintingCommand.ESCAPES,
       "The exit code is 1 if a key does not exist. An empty value counts as existing.",
       "With --json, expiresAfterMillis is the remaining TTL."
     },

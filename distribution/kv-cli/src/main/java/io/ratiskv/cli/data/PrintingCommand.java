@@ -6,6 +6,7 @@ import io.ratiskv.server.monitor.Json;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +16,11 @@ import picocli.CommandLine.Option;
 abstract class PrintingCommand extends DataCommand {
   /** Output is flushed periodically, because only a flush detects that the reader has exited. */
   private static final int LINES_BETWEEN_FLUSHES = 1000;
+
+  static final String LINE_BREAKS = "\r\n";
+
+  static final String ESCAPES =
+      "Line breaks, and tabs in keys, are printed as \\xNN; --json keeps them.";
 
   static final String STALE =
       "Read from the first endpoint that responds, without a quorum. The data may be out of date;"
@@ -30,17 +36,27 @@ abstract class PrintingCommand extends DataCommand {
   private int printed;
   private boolean hasEscaped;
 
+  /** Returns the characters that would end a key in a line of text. */
+  String keySeparators() {
+    return "\t" + LINE_BREAKS;
+  }
+
   /** Replaces these characters with {@code \xNN}, and says so the first time. */
-  byte[] escape(byte[] bytes, String separators) {
-    ByteArrayOutputStream escaped = new ByteArrayOutputStream(bytes.length);
-    for (byte each : bytes) {
-      if (separators.indexOf(each) < 0) {
-        escaped.write(each);
-      } else {
-        escaped.writeBytes("\\x%02x".formatted(each).getBytes(UTF_8));
+  private byte[] escape(byte[] bytes, String separators) {
+    ByteArrayOutputStream escaped = new ByteArrayOutputStream(0);
+    int start = 0;
+    for (int i = 0; i < bytes.length; i++) {
+      if (bytes[i] < ' ' && separators.indexOf(bytes[i]) >= 0) {
+        escaped.write(bytes, start, i - start);
+        escaped.writeBytes(("\\x" + HexFormat.of().toHexDigits(bytes[i])).getBytes(UTF_8));
+        start = i + 1;
       }
     }
-    if (escaped.size() > bytes.length && !hasEscaped) {
+    if (start == 0) {
+      return bytes;
+    }
+    escaped.write(bytes, start, bytes.length - start);
+    if (!hasEscaped) {
       hasEscaped = true;
       shell.note(
           "characters that would split a line or a key are printed as \\xNN; --json keeps them");
@@ -58,7 +74,7 @@ abstract class PrintingCommand extends DataCommand {
   }
 
   /**
-   * Prints one line: a JSON object, or the raw key and value separated by a tab. The caller must
+   * Prints one line: a JSON object, or the escaped key and value separated by a tab. The caller must
    * flush after the last line.
    *
    * @param value null to print only the key
@@ -71,10 +87,10 @@ abstract class PrintingCommand extends DataCommand {
       more.accept(object);
       out.writeBytes(shell.json(object).getBytes(UTF_8));
     } else {
-      out.writeBytes(key);
+      out.writeBytes(escape(key, keySeparators()));
       if (value != null) {
         out.write('\t');
-        out.writeBytes(value);
+        out.writeBytes(escape(value, LINE_BREAKS));
       }
     }
     out.write('\n');

@@ -21,8 +21,9 @@ import picocli.CommandLine.Parameters;
     header = "Lists keys and their values.",
     description =
         "Prints one line per key, in key order: key, tab, value. The result is a consistent"
-            + " state, whatever its size. If keys or values may have line breaks or tabs, use --json;"
-            + " its expiresAfterMillis is the remaining TTL.",
+            + " state, whatever its size. "
+            + PrintingCommand.ESCAPES
+            + " With --json, expiresAfterMillis is the remaining TTL.",
     footer = {
       "",
       "Examples:",
@@ -82,7 +83,7 @@ public final class ScanCommand extends PrintingCommand {
     scan = descending ? scan.descending() : scan;
     scan = keysOnly ? scan.keysOnly() : scan;
     if (!json) {
-      list(kv, scan, entry -> print(key(entry), value(entry), entry.version()), shell::flush);
+      list(kv, scan, entry -> print(entry.key(), value(entry), entry.version()), shell::flush);
       return ExitCode.DONE.number();
     }
     try (JsonLines lines = new JsonLines(shell)) {
@@ -104,9 +105,10 @@ public final class ScanCommand extends PrintingCommand {
     }
   }
 
-  /** A script acts on each line of a list of keys, so no line may be a part of a key. */
-  private byte[] key(Entry entry) {
-    return keysOnly ? escape(entry.key(), "\r\n") : entry.key();
+  /** In a list of keys, a tab separates nothing. */
+  @Override
+  String keySeparators() {
+    return keysOnly ? LINE_BREAKS : super.keySeparators();
   }
 
   private byte @Nullable [] value(Entry entry) {

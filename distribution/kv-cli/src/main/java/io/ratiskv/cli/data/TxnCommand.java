@@ -31,7 +31,8 @@ import picocli.CommandLine.TypeConversionException;
           + " exit code is 9.",
       "Operations: 'put KEY VALUE', 'append KEY VALUE', 'increment KEY DELTA', 'delete KEY',"
           + " 'expire KEY TIME' with a duration such as 10m or 'never', 'get KEY'.",
-      "Prints a line for each get and each increment: the key, a tab, and the value."
+      "Prints a line for each get and each increment: the key, a tab, and the value. "
+          + PrintingCommand.ESCAPES
     },
     footer = {
       "",

@@ -11,7 +11,6 @@ import io.ratiskv.client.KvException;
 import io.ratiskv.client.Watch;
 import io.ratiskv.client.WatchListener;
 import io.ratiskv.internal.MustStartInTime;
-import io.ratiskv.server.monitor.Json;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -28,8 +27,8 @@ import picocli.CommandLine.Parameters;
     description =
         "Prints the current keys as 'kv scan' does, then one line per change: key, tab, new"
             + " value. A line without a tab, or an object without a value, is a deletion; the"
-            + " object has \"expired\":true if the key's TTL or lease ran out. Runs until it is interrupted, even across failovers."
-            + " Line breaks, and tabs in keys, are printed as \\xNN; --json keeps them.",
+            + " object has \"expired\":true if the key's TTL or lease ran out. Runs until it is interrupted, even across failovers. "
+            + PrintingCommand.ESCAPES,
     footer = {"", "Examples:", "  kv watch config/", "  kv watch --json --from a --to b"})
 public final class WatchCommand extends PrintingCommand implements WatchListener, MustStartInTime {
   /** Only ever completes exceptionally, because a watch runs until it fails. */
@@ -89,17 +88,6 @@ public final class WatchCommand extends PrintingCommand implements WatchListener
             object.put("previousValue", change.previous().value());
           }
         });
-  }
-
-  /** Keeps each change on one line, because a line without a tab would be read as a deletion. */
-  @Override
-  void print(byte[] key, byte @Nullable [] value, long version, Consumer<Json> more) {
-    if (json) {
-      super.print(key, value, version, more);
-    } else {
-      super.print(
-          escape(key, "\t\r\n"), value == null ? null : escape(value, "\r\n"), version, more);
-    }
   }
 
   private <T> void emit(List<T> items, Consumer<T> each) {
