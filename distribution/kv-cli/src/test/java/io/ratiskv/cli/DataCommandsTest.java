@@ -296,6 +296,7 @@ class DataCommandsTest {
     assertThat(kv("expire", "k", "--ttl", "1ms").exitCode()).isZero();
     await().until(() -> kv("get", "k").exitCode() == 1);
     assertThat(kv("expire", "k", "--ttl", "1s")).isEqualTo(new Result(1, "", "no such key: k\n"));
+    assertThat(kv("get", "k").exitCode()).isEqualTo(1);
   }
 
   @Test

@@ -329,6 +329,20 @@ class UndoTest {
   }
 
   @Test
+  void anUndoReversesTheCommandExpire() {
+    put("permanent", "x".repeat(2000));
+    kv.put(prefix + "brief", "1", Expiry.after(Duration.ofHours(1)));
+    beginDamage();
+    run(new byte[0], "expire", prefix + "permanent", "--ttl=1h");
+    run(new byte[0], "expire", prefix + "brief", "--never");
+
+    assertThat(undo(damage("--compact")).out()).isEqualTo("2 keys restored\n");
+    assertThat(contents()).isEqualTo("brief=1 permanent=" + "x".repeat(2000));
+    assertThat(kv.get(prefix + "permanent").expiresAfter()).isEmpty();
+    assertThat(kv.get(prefix + "brief").expiresAfter()).isPresent();
+  }
+
+  @Test
   void aTtlThatAnotherClientHasChangedBlocksTheUndoButThatOfTheWriterDoesNot(TestCluster cluster) {
     put("own", "1", "revoked", "2");
     beginDamage();

@@ -30,7 +30,8 @@ import picocli.CommandLine.TypeConversionException;
           + " hold, the operations before 'else' are executed; otherwise those after it, and the"
           + " exit code is 9.",
       "Operations: 'put KEY VALUE', 'append KEY VALUE', 'increment KEY DELTA', 'delete KEY',"
-          + " 'expire KEY TIME' with a duration such as 10m or 'never', 'get KEY'.",
+          + " 'expire KEY TIME' with a duration such as 10m or 'never', 'get KEY'."
+          + " Unlike 'kv expire', this 'expire' keeps the key's version.",
       "Prints a line for each get and each increment: the key, a tab, and the value. "
           + PrintingCommand.ESCAPES
     },

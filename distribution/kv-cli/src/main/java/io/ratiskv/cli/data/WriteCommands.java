@@ -12,6 +12,7 @@ import io.ratiskv.client.If;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.PutResult;
+import io.ratiskv.client.Transaction;
 import io.ratiskv.server.monitor.Json;
 import java.time.Duration;
 import java.util.Objects;
@@ -294,8 +295,8 @@ public final class WriteCommands {
       name = "expire",
       header = "Sets or removes a key's time to live (TTL).",
       description = {
-        "The value and version do not change. A later 'kv put' resets the TTL; other writes keep"
-            + " it.",
+        "The key keeps its value and gets a new version, so that watches, 'kv history' and 'kv undo'"
+            + " see the change. A later 'kv put' resets the TTL; other writes keep it.",
         "If the key does not exist, the exit code is 1. 'kv get --json' shows the remaining TTL."
       },
       footer = {
@@ -324,7 +325,10 @@ public final class WriteCommands {
         throw usage("specify exactly one of: --ttl, --never");
       }
       Expiry expiry = ttl == null ? Expiry.never() : Expiry.after(ttl);
-      return kv.expire(key, expiry) ? ExitCode.DONE.number() : noSuchKey(key);
+      // Setting an expiry keeps the version. The empty append changes it.
+      Transaction change =
+          new Transaction().when(key, If.exists()).append(key, "").expire(key, expiry);
+      return kv.commit(change).applied() ? ExitCode.DONE.number() : noSuchKey(key);
     }
   }
 }
