@@ -171,7 +171,11 @@ public final class ServerWiring implements AutoCloseable {
     memberDisks = new MemberDisks(raft, () -> disk.sizes().space(), outgoing, cluster);
     UnreachablePeers silent = new UnreachablePeers(raft);
     RecentLoad recent =
-        new RecentLoad(() -> raft.state().operations().all(), requests::writes, System::nanoTime);
+        new RecentLoad(
+            () -> raft.state().operations().all(),
+            requests::writes,
+            () -> health.progress().hasCaughtUp(),
+            System::nanoTime);
     LastBackup lastBackup = new LastBackup(raft.logDirectory().resolveSibling("last-backup"));
     status =
         new StatusReport(

@@ -247,6 +247,7 @@ class StatusPageTest {
     return follower("n1", 1_000_700)
         .setRole(ServerStatus.Role.LEADER)
         .setRelease("1.2.3")
+        .setReady(true)
         .setOperations(500L * time)
         .addAllRecentWrites(List.of(10L, 2000L))
         .addAllRecentWriteMicros(List.of(1500L, 700L))

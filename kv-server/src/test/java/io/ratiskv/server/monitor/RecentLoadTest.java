@@ -10,8 +10,13 @@ class RecentLoadTest {
   private long now = Long.MAX_VALUE - 5;
   private long operations = 100;
   private Times writes = new Times(10, 1);
+  private boolean hasCaughtUp = true;
 
-  private final RecentLoad load = new RecentLoad(() -> operations, () -> writes, () -> now);
+  private RecentLoad load = start();
+
+  private RecentLoad start() {
+    return new RecentLoad(() -> operations, () -> writes, () -> hasCaughtUp, () -> now);
+  }
 
   private void after(Duration time, long executed, Times times) {
     now += time.toNanos();
@@ -32,6 +37,18 @@ class RecentLoadTest {
             new RecentLoad.Period(100, 2000),
             new RecentLoad.Period(0, 0),
             new RecentLoad.Period(0, 0));
+  }
+
+  @Test
+  void theReplayOfTheLogAfterAStartIsNotCountedAsWrites() {
+    hasCaughtUp = false;
+    load = start();
+    after(Duration.ofSeconds(2), 50_000, writes);
+    hasCaughtUp = true;
+    after(Duration.ofSeconds(2), 90_000, writes);
+    after(Duration.ofSeconds(2), 90_020, writes);
+
+    assertThat(load.periods()).extracting(RecentLoad.Period::writes).containsExactly(0L, 0L, 10L);
   }
 
   @Test
