@@ -15,6 +15,7 @@ import java.io.InputStream;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +33,7 @@ final class LineAppends {
   private static final int LINE_OVERHEAD_BYTES = 4096;
 
   private final Function<byte[], ? extends CompletableFuture<AppendResult>> append;
+  private final IntSupplier maxLines;
   private final Semaphore budget = new Semaphore(BUDGET_BYTES);
   private long sent;
 
@@ -47,9 +49,12 @@ final class LineAppends {
    * Creates an appender.
    *
    * @param append called once per line, in order, with the line including its line feed
+   * @param maxLines returns how many lines may be in flight now; 0 counts as 1
    */
-  LineAppends(Function<byte[], ? extends CompletableFuture<AppendResult>> append) {
+  LineAppends(
+      Function<byte[], ? extends CompletableFuture<AppendResult>> append, IntSupplier maxLines) {
     this.append = append;
+    this.maxLines = maxLines;
   }
 
   /** Appends all lines, prints a summary, and returns the exit code. */
@@ -84,7 +89,8 @@ final class LineAppends {
   @SuppressWarnings("FutureReturnValueIgnored") // The callback cannot fail.
   private void sendAll(InputStream in) throws IOException, InterruptedException {
     for (byte[] line = next(in); line.length > 0; line = next(in)) {
-      int taken = line.length + LINE_OVERHEAD_BYTES;
+      int share = BUDGET_BYTES / Math.max(1, maxLines.getAsInt());
+      int taken = Math.max(share, line.length + LINE_OVERHEAD_BYTES);
       budget.acquire(taken);
       if (failure != null) {
         budget.release(taken);

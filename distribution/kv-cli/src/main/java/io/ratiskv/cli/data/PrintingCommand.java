@@ -74,8 +74,8 @@ abstract class PrintingCommand extends DataCommand {
   }
 
   /**
-   * Prints one line: a JSON object, or the escaped key and value separated by a tab. The caller must
-   * flush after the last line.
+   * Prints one line: a JSON object, or the escaped key and value separated by a tab. The caller
+   * must flush after the last line.
    *
    * @param value null to print only the key
    * @param more adds further fields to the JSON object

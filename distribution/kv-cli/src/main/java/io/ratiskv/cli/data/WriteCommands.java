@@ -13,6 +13,7 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.PutResult;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.internal.OperatorCalls;
 import io.ratiskv.server.monitor.Json;
 import java.time.Duration;
 import java.util.Objects;
@@ -179,7 +180,11 @@ public final class WriteCommands {
         throw usage("--lines cannot be combined with --json");
       }
       KvClient patient = kv.withTimeout(client.timeout(LINES_TIMEOUT));
-      return new LineAppends(line -> patient.async().append(name, line)).run(shell);
+      // More than one second's quota could time out in the client's queue.
+      OperatorCalls<KvClient, ?> calls = OperatorCalls.get();
+      return new LineAppends(
+              line -> patient.async().append(name, line), () -> calls.operationsPerSecond(kv))
+          .run(shell);
     }
   }
 

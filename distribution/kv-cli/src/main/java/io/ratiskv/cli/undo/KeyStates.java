@@ -3,6 +3,7 @@ package io.ratiskv.cli.undo;
 import io.ratiskv.cli.transfer.BadFileException;
 import io.ratiskv.client.GetResult;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.internal.OperatorCalls;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
@@ -81,10 +82,12 @@ final class KeyStates {
 
   /** Reads some keys that this undo has not restored. */
   void read(int[] keys, IntConsumer progress) {
+    // Under a rate limit, a larger read would delay the next command too.
+    int maxKeys = Math.clamp(OperatorCalls.get().operationsPerSecond(kv), 1, READ_KEYS);
     for (int start = 0; start < keys.length; ) {
       List<byte[]> names = new ArrayList<>();
       long bytes = 0;
-      for (int i = start; i < keys.length && names.size() < READ_KEYS && bytes < READ_BYTES; i++) {
+      for (int i = start; i < keys.length && names.size() < maxKeys && bytes < READ_BYTES; i++) {
         int key = keys[i];
         names.add(plan.name(key));
         bytes += plan.name(key).length + Math.max(plan.earlierBytes(key), plan.lastBytes(key));

@@ -15,6 +15,7 @@ import io.ratiskv.cli.undo.KeyStates.State;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.Outcome;
+import io.ratiskv.internal.OperatorCalls;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
@@ -121,20 +122,35 @@ public final class UndoCommand implements Callable<Integer> {
       return ExitCode.DONE;
     }
     UndoSteps steps = new UndoSteps(plan);
-    try (KvClient kv = client.builder(TIMEOUT).rejectClusterReset(true).build();
-        UndoRecord record = new UndoRecord(shell, kv, plan, steps)) {
+    try (KvClient opened = client.builder(TIMEOUT).rejectClusterReset(true).build()) {
       checkEpoch(plan);
-      KeyStates states =
-          new KeyStates(kv, plan, new RecentChanges(shell, kv, client.timeout(TIMEOUT)));
-      try {
-        return restore(plan, steps, states, record);
+      Duration timeout = client.timeout(TIMEOUT).plus(rateLimitDelay(opened, plan));
+      KvClient kv = opened.withTimeout(timeout);
+      KeyStates states = new KeyStates(kv, plan, new RecentChanges(shell, kv, timeout));
+      try (UndoRecord record = new UndoRecord(shell, kv, plan, steps)) {
+        return restore(plan, steps, states, record, timeout);
       } catch (KvException | UndoStoppedException | TemporaryFileException e) {
         throw stopped(states.count(State.RESTORED), e);
       }
     }
   }
 
-  private ExitCode restore(UndoPlan plan, UndoSteps steps, KeyStates states, UndoRecord record) {
+  /**
+   * Returns how long the caller's rate limit can delay the call after a commit. Smaller commits
+   * would split the steps, which must be atomic.
+   */
+  private static Duration rateLimitDelay(KvClient kv, UndoPlan plan) {
+    try {
+      var _ = kv.get(plan.name(0)); // A response tells the client its rate limit.
+    } catch (KvException e) {
+      throw stopped(0, e);
+    }
+    return Duration.ofMillis(
+        1000L * UndoSteps.MAX_PARTS / OperatorCalls.get().operationsPerSecond(kv));
+  }
+
+  private ExitCode restore(
+      UndoPlan plan, UndoSteps steps, KeyStates states, UndoRecord record, Duration timeout) {
     boolean isUnchanged = states.check(steps, record, progress("checked", plan.keys()));
     UndoReport report = new UndoReport(shell, plan, states, new HashSet<>());
     report.listChanged();
@@ -160,7 +176,7 @@ public final class UndoCommand implements Callable<Integer> {
           report.list(key);
         };
     IntConsumer progress = progress("finished", states.count(State.DAMAGED));
-    new UndoPass(client.timeout(TIMEOUT), plan, steps, states, record, progress, onChanged).run();
+    new UndoPass(timeout, plan, steps, states, record, progress, onChanged).run();
     report.namePartialTransactions("is restored");
     report.summarize("restored");
     return ExitCode.DONE;

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
  */
 final class UndoSteps {
   /** The conditions and operations of one step. The stored progress of an undo depends on it. */
-  private static final int MAX_PARTS = 1024;
+  static final int MAX_PARTS = 1024;
 
   private static final int MAX_BYTES = Limits.MAX_BATCH_BYTES - Limits.MAX_KEY_BYTES;
 

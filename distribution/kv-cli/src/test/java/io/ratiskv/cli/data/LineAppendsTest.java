@@ -157,7 +157,9 @@ class LineAppendsTest {
             false,
             false,
             "kv");
-    return new LineAppends(line -> append.apply(new String(line, ISO_8859_1))).run(shell);
+    return new LineAppends(
+            line -> append.apply(new String(line, ISO_8859_1)), () -> Integer.MAX_VALUE)
+        .run(shell);
   }
 
   private CompletableFuture<AppendResult> applied(String line) {
