@@ -117,11 +117,19 @@ final class Browser implements AutoCloseable, WebSocket.Listener {
 
   /** Scrolls to the element that a JavaScript expression returns, and clicks it with the mouse. */
   void click(String element, int times) {
+    click(element, times, () -> {});
+  }
+
+  /** Like {@link #click(String, int)}, and runs a task between the clicks. The pointer stays. */
+  void click(String element, int times, Runnable between) {
     evaluate(element + ".scrollIntoView({ block: 'nearest' })");
     String box = element + ".getBoundingClientRect()";
     double x = Double.parseDouble(evaluate(box + ".x + 5"));
     double y = Double.parseDouble(evaluate(box + ".y + 5"));
     for (int count = 1; count <= times; count++) {
+      if (count > 1) {
+        between.run();
+      }
       for (String type : List.of("mousePressed", "mouseReleased")) {
         Json event = new Json().put("type", type).put("button", "left").put("clickCount", count);
         send(session, "Input.dispatchMouseEvent", event.put("x", x).put("y", y));
@@ -135,6 +143,14 @@ final class Browser implements AutoCloseable, WebSocket.Listener {
         "(field => { field.focus(); field.selectionStart = field.value.length; })"
             + "(document.getElementById('%s'))".formatted(id));
     send(session, "Input.insertText", new Json().put("text", text));
+  }
+
+  /** Presses Enter in the element that has the focus. */
+  void pressEnter() {
+    for (String type : List.of("keyDown", "keyUp")) {
+      Json event = new Json().put("type", type).put("key", "Enter").put("text", "\r");
+      send(session, "Input.dispatchKeyEvent", event.put("windowsVirtualKeyCode", 13));
+    }
   }
 
   /** Waits until the value of a JavaScript expression contains a text. */

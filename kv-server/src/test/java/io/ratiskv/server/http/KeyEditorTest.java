@@ -24,6 +24,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Uses the status page's key editor on a server, in a headless Chromium. Skipped without one. */
 @Slow
@@ -129,6 +131,111 @@ class KeyEditorTest {
   }
 
   @Test
+  void leavingAfterTypingTheOldValueBackDuringASaveAsksFirst() {
+    startSlowSave();
+    browser.evaluate("place('value').value = '1'");
+    press("close");
+    assertThat(browser.evaluate("test.questions")).contains("Discard your unsaved changes");
+
+    browser.evaluate("test.release()");
+    browser.awaitText("note", "a: stored");
+    saveWith("save");
+    assertThat(value("a")).isEqualTo("1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void openingAKeyDuringItsSaveContinuesFromTheSavedValue(boolean wasClosed) {
+    startSlowSave();
+    if (wasClosed) {
+      press("close");
+    }
+    open("a");
+    browser.evaluate("test.release()");
+    browser.awaitText("note", "a: stored");
+    assertThat(editor()).isEqualTo("a=1 saved");
+
+    browser.type("value", " twice");
+    saveWith("save");
+    assertThat(value("a")).isEqualTo("1 saved twice");
+    assertThat(browser.evaluate("test.questions")).isEmpty();
+  }
+
+  @Test
+  void theSecondClickOnSaveOpensNothingThatHasMovedUnderThePointer() {
+    putAll("user%03d", 90);
+    load();
+    open("user010");
+    browser.evaluate("test.failsReads = url => url.startsWith('kv/') && test.questions.push(url)");
+    String width = browser.evaluate("place('found').offsetWidth");
+
+    browser.click(
+        "place('save')",
+        2,
+        () -> {
+          browser.awaitText("note", "user010: stored");
+          assertThat(browser.evaluate("place('found').offsetWidth")).isEqualTo(width);
+          // On a narrow screen, the page moves when the form closes.
+          browser.evaluate(row("user015") + ".style = 'position: fixed; inset: 0; height: 100%'");
+        });
+
+    assertThat(browser.evaluate("test.questions")).isEmpty();
+    assertThat(browser.text("note")).contains("user010: stored");
+    assertThat(editor()).isEqualTo("closed");
+  }
+
+  @Test
+  void theQuestionBeforeADeletionNamesTheKey() {
+    load();
+    open("b");
+    press("delete");
+    assertThat(browser.evaluate("test.questions")).isEqualTo("Delete the key “b”?");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"Promise.reject(new Error('down'))", "new Response('down', { status: 503 })"})
+  void aSearchDuringAnOutageCompletesAfterIt(String failure) {
+    load();
+    browser.evaluate("setTimeout = (real => task => real(task, 100))(setTimeout)");
+    browser.evaluate("test.fetch = fetch, fetch = async () => " + failure);
+    browser.type("wanted", "b");
+    browser.pressEnter();
+    browser.awaitText("note", "down");
+
+    browser.evaluate("fetch = test.fetch");
+    awaitRows("b;");
+    assertThat(browser.text("note")).isEmpty();
+  }
+
+  @Test
+  void theFocusFollowsTheWorkOfAKeyboardUser() {
+    load();
+    browser.evaluate(row("a") + ".focus()");
+    browser.pressEnter();
+    browser.awaitValue("document.activeElement.id", "value");
+    browser.evaluate("place('save').focus()");
+    browser.pressEnter();
+    browser.awaitValue("document.activeElement === " + row("a"), "true");
+
+    press("new");
+    browser.type("key", "c");
+    browser.pressEnter();
+    assertThat(browser.evaluate("document.activeElement.id")).isEqualTo("value");
+    assertThat(browser.evaluate("test.writes")).isEqualTo("1");
+    assertThat(editor()).isEqualTo("c=");
+  }
+
+  @Test
+  void theListExplainsTheRecordsOfThePagesOwnWrites() {
+    load();
+    open("a");
+    saveWith("save");
+    load();
+    browser.awaitValue("place('found').lastChild.textContent", "safe to retry");
+  }
+
+  @Test
   void aSaveThatFailsAfterItsEditorWasLeftOffersItsTextAgain() {
     startSlowSave();
     open("b");
@@ -203,6 +310,10 @@ class KeyEditorTest {
     browser.evaluate("setTimeout = (real => task => real(task, 100))(setTimeout)");
     press("save");
     browser.awaitText("problem", "The outcome is unknown");
+    browser.evaluate("place('value').value = '1'");
+    press("close");
+    assertThat(browser.evaluate("test.questions")).contains("Discard your unsaved changes");
+    browser.type("value", " mine");
 
     browser.evaluate("test.losesResponses = false");
     press("save");
@@ -264,7 +375,8 @@ class KeyEditorTest {
     press("more");
     browser.awaitText("note", "not responding");
     browser.evaluate("test.failsReads = null");
-    for (int rows = 200; rows <= 500; rows += 100) {
+    awaitRowCount(200);
+    for (int rows = 300; rows <= 500; rows += 100) {
       press("more");
       awaitRowCount(rows);
     }

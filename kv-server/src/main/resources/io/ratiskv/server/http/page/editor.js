@@ -3,7 +3,9 @@
 //   stored:   what read() returned, or NEW_KEY
 //   name:     the text in the key field, which began as firstName
 //   text:     the text in the value field
-//   running:  the method of the write in progress, which has the text "sent"
+//   running:  the method of the write in progress, which has the key "target" and the text "sent"
+//   stays:    whether the user has asked for that key meanwhile, so that a success does not close the form
+//   inDoubt:  whether a failed write may have replaced the stored value
 //   problem:  why the last write has failed
 //   conflict: the method of that write, and what the key held instead
 
@@ -33,7 +35,9 @@ function present(bytes) {
 const versionOf = answer => answer.headers.get("ETag")?.replace(/\D/g, "") ?? null;
 const fieldText = stored => stored.text ?? dump(stored.bytes);
 const mayEdit = stored => stored.mayWrite && stored.text !== null && stored.expiry !== "lease";
-const hasChanges = editor => editor.text !== fieldText(editor.stored) || editor.name !== editor.firstName;
+// Compares the fields with what the key will hold if the user does nothing more.
+const hasChanges = editor => editor.running ? editor.running === "PUT" && editor.text !== editor.sent
+  : editor.inDoubt || editor.text !== fieldText(editor.stored) || editor.name !== editor.firstName;
 const lifetime = expiry => expiry === "lease" ? ", has a lease and may be a lock: it cannot be edited, and deleting it breaks that lock"
   : expiry > 0 ? ", expires in " + duration(1000 * expiry) : "";
 
@@ -65,17 +69,25 @@ function collect() {
 function leave() {
   collect();
   if (!shown) return true;
-  const isSent = shown.running === "DELETE" || (shown.running && shown.text === shown.sent);
   const name = shown.name ? `“${shown.name}”` : "the new key";
-  if (!isSent && hasChanges(shown) && !confirm(`Discard your unsaved changes to ${name}?`)) return false;
-  if (shown.running) left.set(shown, null);
+  if (hasChanges(shown) && !confirm(`Discard your unsaved changes to ${name}?`)) return false;
+  if (shown.running) left.set(Object.assign(shown, { text: shown.sent }), null);
   closeEditor();
   return true;
 }
 
+// Returns the focus to the key's place in the list, unless the user has moved it elsewhere.
 function closeEditor() {
+  const key = shown.stored.key ?? shown.target, rows = [...place("found").children];
+  const row = key && (rows.find(each => compare(each.key, key) >= 0) ?? rows.at(-1));
+  if (document.activeElement.matches("body, #entry *")) (row ?? place("new")).focus({ preventScroll: true });
   shown = null;
   place("entry").hidden = true;
+}
+
+// On a touch screen, the focus would bring up the keyboard.
+function focusValue() {
+  if (!matchMedia("(pointer: coarse)").matches) place("value").focus({ preventScroll: true });
 }
 
 function showEditor(editor) {
@@ -87,6 +99,7 @@ function showEditor(editor) {
   place("entry").hidden = false;
   note("");
   showState();
+  focusValue();
   if (!editor.problem) place("entry").scrollIntoView({ block: "nearest" });
 }
 
@@ -123,6 +136,13 @@ function showState() {
 async function open(key) {
   const number = ++openings;
   if (obstacle(key)) return note(obstacle(key), true);
+  // A read could miss a write in progress, so the editor of that write continues.
+  const writer = [shown, ...left.keys()].find(editor => editor?.running && compare(editor.target, key) === 0);
+  if (writer) {
+    if (writer !== shown && leave()) showEditor(writer);
+    writer.stays = writer === shown;
+    return focusValue();
+  }
   const stored = await read(key).catch(e => note(`${label(key)} could not be read: ${e.message}`, true));
   if (!stored || number !== openings) return;
   relist(key, stored.version);
@@ -138,19 +158,19 @@ async function write(target, options, onRetry) {
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     if (attempt > 0) {
       onRetry(said + " Trying again …");
-      await new Promise(later => setTimeout(later, 1000));
+      await pause(1000);
     }
     try {
       const answer = await request(target, DATA_TIMEOUT, { ...options, headers }), { ok, status } = answer;
       said = await answer.text();
-      if (status < 500 && status !== 429) return { ok, status, said, version: versionOf(answer) };
+      if (!isTemporary(status)) return { ok, status, said, version: versionOf(answer) };
       isUnknown ||= status !== 429 && status !== 503;
     } catch (e) {
       said = "No response: " + e.message + ".";
       isUnknown = true;
     }
   }
-  return { status: 0, said: isUnknown ? "The outcome is unknown: the write may have taken effect. It is safe to try again." : said };
+  return { status: 0, isUnknown, said: isUnknown ? "The outcome is unknown: the write may have taken effect. It is safe to try again." : said };
 }
 
 function report(editor, problem, conflict) {
@@ -164,7 +184,8 @@ async function writeIfUnchanged(editor, method, key, expected, body) {
   const headers = expected.version ? { "If-Match": `"${expected.version}"` } : { "If-None-Match": "*" };
   // A key can get a TTL or a lease without a new version, so the server decides.
   const target = address(key) + (method === "PUT" && expected.version ? "?ttl=keep" : "");
-  const { ok, status, said, version } = await write(target, { method, headers, body }, words => report(editor, words));
+  const { ok, status, said, version, isUnknown } = await write(target, { method, headers, body }, words => report(editor, words));
+  editor.inDoubt ||= isUnknown;
   if (ok) return { done: said, version };
   if (status === 404 && method === "DELETE") return { done: "already deleted", version: null };
   if (status !== 412) return { problem: said };
@@ -186,7 +207,11 @@ async function change(method, expected) {
   const key = editor.stored.key ?? new TextEncoder().encode(editor.name), text = editor.text;
   if (obstacle(key)) return report(editor, obstacle(key));
   const bytes = method === "PUT" ? new TextEncoder().encode(LINE_ENDS[editor.stored.lineEnds].store(text)) : undefined;
-  Object.assign(editor, { running: method, sent: text });
+  Object.assign(editor, { running: method, target: key, sent: text, stays: false });
+  // A value that is still loading may be older than this write.
+  openings++;
+  // The pressed button is about to be disabled or hidden, and would lose the focus.
+  focusValue();
   note("");
   report(editor, null);
   const { done, version, problem, conflict } = await writeIfUnchanged(editor, method, key, expected, bytes);
@@ -201,12 +226,13 @@ async function change(method, expected) {
   relist(key, version);
   note(label(key) + ": " + done);
   if (editor !== shown) return;
-  if (editor.text === text) {
+  if (method === "DELETE" || (editor.text === text && !editor.stays)) {
     closeEditor();
     place("note").scrollIntoView({ block: "nearest" });
   } else {
-    // The user has typed on, so the editor continues from the version that it has written.
-    Object.assign(editor, { stored: { ...editor.stored, key, version, bytes, text, expiry: expected.expiry }, firstName: editor.name });
+    // The editor continues from the version that it has written.
+    const stored = { ...editor.stored, key, version, bytes, text, expiry: expected.expiry };
+    Object.assign(editor, { stored, firstName: editor.name, inDoubt: false });
     report(editor, null);
   }
 }
@@ -219,21 +245,32 @@ function offerReturn(editor, method) {
   left.set(editor, button);
 }
 
-// The form can change between the two clicks of a double click, so the second one must not press anything.
-place("entry").addEventListener("click", event => {
-  if (event.detail > 1 && event.target.matches("button")) {
+// The first click of a double click can change a button, or move another one under the pointer. So the second click
+// counts only on the same button, and not in the form.
+let firstClicked = null;
+addEventListener("click", event => {
+  const control = event.target.closest("button, a");
+  if (event.detail <= 1) {
+    firstClicked = control;
+  } else if (control && (control !== firstClicked || control.matches("#entry *"))) {
     event.preventDefault();
     event.stopPropagation();
   }
 }, true);
 place("entry").addEventListener("submit", event => { event.preventDefault(); if (mayEdit(shown.stored)) change("PUT", shown.stored); });
+// Enter would submit the form before the user has typed a value.
+place("key").addEventListener("keydown", event => {
+  if (event.key !== "Enter" || event.isComposing) return;
+  event.preventDefault();
+  place("value").focus();
+});
 // A conflict concerns the name that was sent.
 place("key").addEventListener("input", () => report(shown, null));
 place("insist").addEventListener("click", () => change(shown.conflict.method, shown.conflict.stored));
 place("reload").addEventListener("click", () => open(shown.conflict.stored.key));
 place("delete").addEventListener("click", () => {
   const risk = shown.stored.expiry === "lease" ? " It has a lease: if it is a lock, a second client can acquire it while its holder still works." : "";
-  if (confirm("Delete this key?" + risk)) change("DELETE", shown.stored);
+  if (confirm(`Delete the key “${shown.name}”?` + risk)) change("DELETE", shown.stored);
 });
 place("close").addEventListener("click", leave);
 place("new").addEventListener("click", () => {
@@ -244,5 +281,5 @@ place("new").addEventListener("click", () => {
 });
 onbeforeunload = event => {
   collect();
-  if (left.size > 0 || (shown && hasChanges(shown))) event.preventDefault();
+  if (left.size > 0 || (shown && (shown.running || hasChanges(shown)))) event.preventDefault();
 };

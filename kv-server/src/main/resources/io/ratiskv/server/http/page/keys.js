@@ -3,6 +3,7 @@
 
 const LISTED = 100, SEARCHED_PAGES = 20, SHOWN_BYTES = 4096, DATA_TIMEOUT = 35000;
 const SEPARATORS = [..."/#:"].map(c => c.charCodeAt(0)), MAX_KEY_BYTES = 4096, CARRIAGE_RETURN = 13;
+const RETRY_RECORDS = new TextEncoder().encode("~idempotency/");
 // "listed" is the prefix that is being shown; null for a search anywhere.
 let searches = 0, listed = null, isWanted = () => false;
 
@@ -11,7 +12,11 @@ const bytesOf = entry => entry.key !== undefined ? new TextEncoder().encode(entr
   : Uint8Array.from(atob(entry.keyBase64), c => c.charCodeAt(0));
 const encoded = bytes => hex(bytes).map(h => "%" + h).join("");
 const address = key => "kv/" + encoded(key);
-const noteFailure = e => note("This server is not responding: " + e.message, true);
+const noResponse = e => "This server is not responding: " + e.message + ".";
+const noteFailure = e => note(noResponse(e), true);
+const pause = millis => new Promise(later => setTimeout(later, millis));
+// The status 0 stands for no response.
+const isTemporary = status => status === 0 || status === 429 || status >= 500;
 
 function note(text, isBad) {
   say("note", text);
@@ -45,7 +50,12 @@ const label = key => nameOf(key) ?? "bytes " + dump(key);
 
 function listRow(key, remark, action) {
   const button = Object.assign(document.createElement("button"), { type: "button", key });
-  button.appendChild(document.createElement("code")).textContent = label(key);
+  const name = button.appendChild(document.createElement("code"));
+  name.textContent = label(key);
+  if (isIn(key, RETRY_RECORDS)) {
+    name.appendChild(document.createElement("small")).textContent =
+      "Kept for ten minutes, so that a write from this page or the HTTP API is safe to retry.";
+  }
   button.appendChild(document.createElement("span")).textContent = remark;
   button.addEventListener("click", () => action(key).catch(noteFailure));
   return button;
@@ -69,15 +79,26 @@ function parentOf(prefix) {
   return parent;
 }
 
-// Returns a page of keys; null after a failure, or if a newer search has begun.
+// Returns a page of keys; null if the request is rejected, or if a newer search has begun. It keeps trying through an outage.
 async function fetchPage(url, number) {
-  const answer = await request(url, DATA_TIMEOUT), body = await answer.text();
-  if (number !== searches) return null;
-  if (!answer.ok) note(body, true);
-  return answer.ok ? JSON.parse(body) : null;
+  for (let attempt = 0; number === searches; attempt++) {
+    const { ok, status, body } = await request(url, DATA_TIMEOUT)
+      .then(async answer => ({ ok: answer.ok, status: answer.status, body: await answer.text() }))
+      .catch(e => ({ status: 0, body: noResponse(e) }));
+    if (number !== searches) break;
+    if (ok) return JSON.parse(body);
+    if (!isTemporary(status)) {
+      note(body, true);
+      break;
+    }
+    // A note scrolls the page, so it is not repeated.
+    if (attempt === 0) note(body + " Trying again …", true);
+    await pause(PERIOD);
+  }
+  return null;
 }
 
-// Sets what continues the list. It is called after each page, so that a failed request can be repeated.
+// Sets what continues the list. It is called after each page, so that a rejected request can be repeated.
 function offerMore(action) {
   const more = place("more");
   more.hidden = !action;
