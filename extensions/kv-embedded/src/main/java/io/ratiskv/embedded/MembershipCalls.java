@@ -202,7 +202,7 @@ final class MembershipCalls {
   }
 
   /** Returns the epoch of the data directory, also while the server is not running; else 0. */
-  private long ownEpoch() {
+  long ownEpoch() {
     long found = Incarnation.epochOf(data);
     if (found != 0) {
       epoch = found;

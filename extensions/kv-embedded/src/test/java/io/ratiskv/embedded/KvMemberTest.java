@@ -306,6 +306,18 @@ class KvMemberTest {
     assertThat(theirs.members().members()).hasSize(2);
     assertThatThrownBy(() -> ours.client().put("k", "v")).hasMessageContaining("two clusters");
 
+    // This instance cannot start, because its directory is in use, so only its client runs.
+    String outdated = all.get(0) + "," + members("n2");
+    try (KvMember starting = start("n2", outdated)) {
+      KvClient client = starting.client().withTimeout(Duration.ofSeconds(1));
+      await()
+          .atMost(TIMEOUT)
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> client.put("k", "v"))
+                  .hasMessageContaining("but the member's data has the epoch"));
+    }
+    assertThat(theirs.client().get("k").found()).isFalse();
+
     // The data directory identifies the cluster before the server has started.
     ours.close();
     assertThat(start("n2", both).members().retired()).containsExactly("n1");
