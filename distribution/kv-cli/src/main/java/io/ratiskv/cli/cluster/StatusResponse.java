@@ -131,10 +131,7 @@ record StatusResponse(String id, String endpoint, @Nullable ServerStatus status,
   }
 
   private String release() {
-    if (status == null) {
-      return "unknown";
-    }
-    return status.release().isEmpty() ? "0.5.0 or older" : status.release();
+    return status == null ? "unknown" : status.release();
   }
 
   /** Formats the responses as a table with a header and one row per server. */

@@ -99,7 +99,7 @@ class StatusWaitTest {
   void statusNamesEachReleaseAndStillEndsItsTableWithTheDigest() throws InterruptedException {
     String both = leaderAt + "," + followerAt;
     assertThat(Run.kv("status", "--endpoints", both).out())
-        .contains("0000000000000000\n\nreleases, by row: 1.2.3, 0.5.0 or older\ncluster ");
+        .contains("0000000000000000\n\nreleases, by row: 1.2.3, 1.2.2\ncluster ");
     assertThat(Run.kv("status", "--endpoints", leaderAt, "--json").out())
         .endsWith("\"release\":\"1.2.3\"}\n");
 
@@ -120,7 +120,7 @@ class StatusWaitTest {
       response.onNext(
           ServerStatus.newBuilder()
               .setServer(id)
-              .setRelease(id.equals("n1") ? "1.2.3" : "")
+              .setRelease(id.equals("n1") ? "1.2.3" : "1.2.2")
               .setRole(id.equals("n1") ? ServerStatus.Role.LEADER : ServerStatus.Role.FOLLOWER)
               .setLeader("n1")
               .setLeaderEndpoint(leaderAt)
