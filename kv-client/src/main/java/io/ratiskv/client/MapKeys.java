@@ -1,5 +1,7 @@
 package io.ratiskv.client;
 
+import io.ratiskv.internal.KeyText;
+import org.jspecify.annotations.Nullable;
 import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
@@ -16,5 +18,20 @@ public final class MapKeys {
 
   List<ByteString> names() {
     return names;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object object) {
+    return object instanceof MapKeys other && names.equals(other.names);
+  }
+
+  @Override
+  public int hashCode() {
+    return names.hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return "MapKeys" + names.stream().map(KeyText::quote).toList();
   }
 }
