@@ -221,7 +221,7 @@ final class MapViews {
       try (MapBatch batch = store.batch(Expiry.never())) {
         for (Entry stored : stored(store, false)) {
           Map.Entry<K, V> entry = new WriteThrough<>(store, stored, expiry);
-          if (filter.test(entry)) {
+          if (store.withoutWrites(stored, () -> filter.test(entry))) {
             byte[] name = stored.key();
             Predicate<@Nullable V> still =
                 value ->

@@ -2,6 +2,9 @@ package io.ratiskv.client;
 
 import io.ratiskv.protocol.v1.Operation;
 import io.ratiskv.protocol.v1.Transaction;
+import io.ratiskv.protocol.v1.Operation.Kind;
+import java.util.EnumSet;
+import java.util.Set;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -11,10 +14,24 @@ import java.util.stream.Stream;
  * ignored, and both branches count, so that the rules for such writes do not depend on the data.
  */
 record PlainWrite(Operation operation) {
+  private static final Set<Kind> KEEP_KEYS =
+      EnumSet.of(
+          Kind.TRANSACTION,
+          Kind.GET,
+          Kind.SELECT,
+          Kind.OPEN_LEASE,
+          Kind.RENEW_LEASE,
+          Kind.CLOSE_LEASE);
+
   private Stream<Operation> steps() {
     Transaction parts = operation.getTransaction();
     return Stream.of(List.of(operation), parts.getThenList(), parts.getOtherwiseList())
         .flatMap(List::stream);
+  }
+
+  /** Returns false for a transaction that only reads, or that only opens or closes leases. */
+  boolean changesKeys() {
+    return steps().anyMatch(step -> !KEEP_KEYS.contains(step.getKind()));
   }
 
   /** Completes a sentence about the write with the first key that it names. */
@@ -46,7 +63,7 @@ record PlainWrite(Operation operation) {
   }
 
   private static String subjectOf(Operation step) {
-    return step.getKind() == Operation.Kind.DELETE_RANGE
+    return step.getKind() == Kind.DELETE_RANGE
         ? TxConflict.describe(rangeOf(step))
         : TxConflict.describe(step.getKey());
   }

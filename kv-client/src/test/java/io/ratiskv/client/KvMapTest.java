@@ -27,6 +27,11 @@ class KvMapTest {
   private final KvClient kv =
       KvClient.builder().endpoints(CLUSTER.endpoints()).timeout(Duration.ofMinutes(1)).build();
 
+  /** Causes the conflicts, because a map's function must not write with its own client. */
+  @AutoClose
+  private final KvClient other =
+      KvClient.builder().endpoints(CLUSTER.endpoints()).timeout(Duration.ofMinutes(1)).build();
+
   private KvMap<String, Long> numbers(KvClient client, String prefix) {
     return KvMap.of(client, prefix, Codec.strings(), Codec.longs());
   }
@@ -207,7 +212,7 @@ class KvMapTest {
         "Aa",
         (key, old) -> {
           if (calls.incrementAndGet() == 1) {
-            map.set(key, 1L);
+            numbers(other, "hot/").set(key, 1L);
             return 0L;
           }
           // This retry holds the lock for the key "Aa", which has the same hash code as "BB".
@@ -218,12 +223,12 @@ class KvMapTest {
     assertThat(map).containsOnly(Map.entry("Aa", 2L), Map.entry("BB", 2L));
   }
 
-  private static Long afterOneConflict(KvMap<String, Long> map, String key) {
+  private Long afterOneConflict(KvMap<String, Long> map, String key) {
     return map.compute(
         key,
         (same, old) -> {
           if (old == null) {
-            map.set(key, 1L);
+            numbers(other, "hot/").set(key, 1L);
           }
           return 2L;
         });
@@ -270,11 +275,12 @@ class KvMapTest {
   @Test
   void bulkMethodsRetryEntriesThatChangedConcurrently() {
     KvMap<String, Long> map = numbers(kv, "racing/");
+    KvMap<String, Long> rival = numbers(other, "racing/");
     map.putAll(Map.of("a", 1L, "b", 2L, "c", 3L, "d", 4L));
     map.replaceAll((key, value) -> {
       if (key.equals("d")) {
-        map.set("b", 7L);
-        map.delete("c");
+        rival.set("b", 7L);
+        rival.delete("c");
       }
       return 10 * value;
     });
@@ -282,7 +288,7 @@ class KvMapTest {
     map.values()
         .removeIf(value -> {
           if (value == 40) {
-            map.set("a", 5L);
+            rival.set("a", 5L);
           }
           return value >= 10;
         });
