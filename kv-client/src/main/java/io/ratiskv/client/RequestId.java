@@ -1,5 +1,6 @@
 package io.ratiskv.client;
 
+import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.internal.engine.BatchId;
@@ -27,6 +28,9 @@ public record RequestId(long epoch, long session, long sequence, int position)
 
   /** Stands for any range deletion that failed after it had deleted keys. No write has this ID. */
   static final RequestId PARTIAL_DELETION = new RequestId(0, 1, Long.MAX_VALUE, 0);
+
+  /** Stands for any function that lost its read view after it had written. No write has this ID. */
+  static final RequestId PARTIAL_READ = new RequestId(0, 1, Long.MAX_VALUE, 1);
 
   /**
    * Creates a request ID from its components.
@@ -88,5 +92,16 @@ public record RequestId(long epoch, long session, long sequence, int position)
   private static String text(long epoch, long session, long sequence, int position) {
     String of = Long.toUnsignedString(epoch) + '-' + Long.toUnsignedString(session);
     return of + '-' + sequence + '-' + position;
+  }
+
+  /** Describes the call that this ID stands for; null if it is the ID of one write. */
+  @Nullable String partialEffect() {
+    if (equals(PARTIAL_DELETION)) {
+      return RangeDeletion.PARTIAL;
+    }
+    return equals(PARTIAL_READ)
+        ? "the function of read has written, so it was not run again. Call read again only if its"
+            + " writes can be repeated"
+        : null;
   }
 }
