@@ -37,7 +37,7 @@ public final class Fetched {
    * @throws DecodingException if the map's codec cannot decode the value
    */
   public <K, V> @Nullable V get(KvMap<K, V> map, K key) {
-    byte[] name = map.store().encodeKey(key);
+    byte[] name = map.store().nameOf(key);
     GetResult result = results.get(ByteString.copyFrom(name));
     if (result == null) {
       throw new IllegalArgumentException(

@@ -35,7 +35,7 @@ final class MapBounds {
     if (!(codec instanceof OrderedCodec) && !storesAsIs(codec, text)) {
       throw new IllegalArgumentException(
           "startingWith needs keys of Codec.strings() or Codec.ordered, but the map %s has others"
-              .formatted(KeyText.quote(store.range().from())));
+              .formatted(KeyText.quote(store.prefix())));
     }
     List<Object> components = new ArrayList<>(leading);
     components.add(text);
@@ -58,7 +58,7 @@ final class MapBounds {
     } else {
       throw noComponents(store);
     }
-    ByteString start = store.range().from().concat(ByteString.copyFrom(suffix));
+    ByteString start = store.prefix().concat(ByteString.copyFrom(suffix));
     OperationFactory.checkKey(start.toByteArray(), "key");
     return start;
   }
@@ -89,7 +89,7 @@ final class MapBounds {
     return new IllegalArgumentException(
         ("the keys of the map %s have no components; create it with Codec.ordered, or use"
                 + " select().from(key).until(key)")
-            .formatted(KeyText.quote(store.range().from())));
+            .formatted(KeyText.quote(store.prefix())));
   }
 
   /** Rejects a scan that depends on the order of the keys if they are numbers that sort as text. */
@@ -101,7 +101,7 @@ final class MapBounds {
                   + " entries to a map with another prefix and the key codec Codec.ordered(%s.class)."
                   + " If the order of the text will do, use page(), or Codec.strings() for the keys")
               .formatted(
-                  KeyText.quote(store.range().from()),
+                  KeyText.quote(store.prefix()),
                   store.keyCodec().typeName().replace("java.lang.", "")));
     }
   }

@@ -117,7 +117,7 @@ final class MapViews {
       Predicate<Object> byEncoding = memberOf(keys, store::keyAsEncoded);
       // That test iterates, and the collection may be the key set of a huge map.
       return key ->
-          Objects.equals(key, store.decodeKey(store.encodeKey(key)))
+          Objects.equals(key, store.decodeKey(store.nameOf(key)))
               ? keys.contains(key)
               : byEncoding.test(key);
     }

@@ -84,7 +84,7 @@ final class MapWatch<K, V> implements WatchListener {
 
   private ByteString encoded(K key, Entry entry) {
     try {
-      ByteString encoded = ByteString.copyFrom(ApplicationCode.call(() -> store.encodeKey(key)));
+      ByteString encoded = ByteString.copyFrom(ApplicationCode.call(() -> store.nameOf(key)));
       return encoded.equals(entry.keyBytes()) ? entry.keyBytes() : encoded;
     } catch (RuntimeException e) {
       // A map that is only watched needs no working encoder.
