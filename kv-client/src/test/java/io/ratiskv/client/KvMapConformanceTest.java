@@ -8,6 +8,7 @@ import com.google.common.collect.testing.TestStringMapGenerator;
 import com.google.common.collect.testing.features.CollectionFeature;
 import com.google.common.collect.testing.features.CollectionSize;
 import com.google.common.collect.testing.features.MapFeature;
+import com.google.common.collect.testing.testers.MapToStringTester;
 import io.ratiskv.testing.Slow;
 import java.time.Duration;
 import java.util.Collections;
@@ -40,6 +41,8 @@ class KvMapConformanceTest {
                 CollectionFeature.KNOWN_ORDER,
                 CollectionFeature.SUPPORTS_ITERATOR_REMOVE,
                 CollectionSize.ANY)
+            // A map's text is its prefix, so that no log receives the values.
+            .suppressing(MapToStringTester.class.getDeclaredMethods())
             .createTestSuite());
   }
 
