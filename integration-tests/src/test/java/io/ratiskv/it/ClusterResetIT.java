@@ -48,7 +48,7 @@ class ClusterResetIT {
   }
 
   @Test
-  void afterAClusterResetAClientLosesItsLeasesAndContinuesUnlessItRejectsResets()
+  void afterAStartOnEmptyDirectoriesAClientLosesItsLeasesAndOnlyANewClientWorks()
       throws IOException {
     try (KvClient lenient = client(endpoint).build();
         KvClient strict = client(endpoint).rejectClusterReset(true).build()) {
@@ -64,7 +64,12 @@ class ClusterResetIT {
         assertThatThrownBy(() -> strict.put("k", "w"))
             .isInstanceOf(WrongClusterException.class)
             .hasMessageContaining("was reinitialized or restored");
-        assertThat(lenient.get("k").found()).isFalse();
+        assertThatThrownBy(() -> lenient.put("k", "w"))
+            .isInstanceOf(WrongClusterException.class)
+            .hasMessageContainingAll("lost its data", "NOT_APPLIED");
+        try (KvClient fresh = client(endpoint).build()) {
+          assertThat(fresh.get("k").found()).isFalse();
+        }
       }
     }
   }

@@ -205,7 +205,7 @@ class CallMatrixIT {
       case JOINING -> subject = cluster.beginJoin();
       case RESTARTING -> subject = cluster.restartFollower();
       case PARTITIONED -> subject = cluster.isolateLeader();
-      case RESET -> cluster.bootstrap();
+      case RESET -> cluster.restore();
       case SERVING, FOLLOWING_PREVIOUS -> {}
     }
   }

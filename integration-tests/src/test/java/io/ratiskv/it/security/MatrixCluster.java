@@ -17,6 +17,10 @@ import io.ratiskv.server.config.Member;
 import io.ratiskv.server.config.ServerConfig;
 import io.ratiskv.service.commit.ServiceLimits;
 import io.ratiskv.statemachine.runtime.DaemonThreads;
+import io.ratiskv.ratis.storage.NewCluster;
+import io.ratiskv.server.config.RatisMapping;
+import io.ratiskv.statemachine.core.snapshot.SnapshotSource;
+import io.ratiskv.statemachine.core.KvState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -99,10 +103,8 @@ final class MatrixCluster extends JvmServers implements AutoCloseable {
     resources.add(balancer);
   }
 
-  /** Starts a new cluster of three servers, replacing any running one. */
+  /** Starts a new cluster of three servers. */
   void bootstrap() throws Exception {
-    killAll();
-    generation++;
     members.clear();
     members.addAll(FOUNDERS);
     List<ServerConfig> configs = new ArrayList<>();
@@ -111,6 +113,22 @@ final class MatrixCluster extends JvmServers implements AutoCloseable {
     }
     startTogether(configs);
     fill();
+  }
+
+  /** Replaces the cluster with a restored one, which has a new epoch and higher versions. */
+  void restore() throws Exception {
+    killAll();
+    generation++;
+    Path restored = directory.resolve("restored");
+    NewCluster.create(
+        NAME,
+        RatisMapping.peers(FOUNDERS.stream().map(addresses::get).toList()),
+        SnapshotSource.of(KvState.empty().view(1, 1)),
+        restored);
+    for (String id : FOUNDERS) {
+      Files.move(restored.resolve(id), directory.resolve(id + "-" + generation));
+    }
+    bootstrap();
   }
 
   /** Starts a cluster whose leader n1 runs a release, and whose follower n2 runs this version. */
