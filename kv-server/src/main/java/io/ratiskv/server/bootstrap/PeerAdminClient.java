@@ -275,8 +275,6 @@ public final class PeerAdminClient {
       String endpoint = candidate.getKey();
       PeerAdminClient checked = of(new ClusterIdentity(config.cluster(), candidate.getValue()));
       try {
-        // An older server reveals its cluster's name only here.
-        var _ = checked.bootstrapState(endpoint);
         return new Leader(endpoint, checked.members(endpoint));
       } catch (StatusRuntimeException e) {
         failures.put(endpoint, ConnectionFailures.reason(e));
