@@ -1,9 +1,9 @@
 package io.ratiskv.client;
 
 import io.ratiskv.internal.KeyText;
-import org.jspecify.annotations.Nullable;
 import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keys of one map for {@link ReadView#fetch}, from {@link KvMap#key} or {@link KvMap#keys}.

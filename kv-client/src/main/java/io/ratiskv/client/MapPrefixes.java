@@ -5,7 +5,9 @@ import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** The prefixes of one client's maps, which show whether one map lies inside another. Thread-safe. */
+/**
+ * The prefixes of one client's maps, which show whether one map lies inside another. Thread-safe.
+ */
 final class MapPrefixes {
   /**
    * Later prefixes are not recorded, because a program may create a map for each request. None is

@@ -1,12 +1,12 @@
 package io.ratiskv.client;
 
 import io.ratiskv.protocol.v1.Operation;
-import io.ratiskv.protocol.v1.Transaction;
 import io.ratiskv.protocol.v1.Operation.Kind;
+import io.ratiskv.protocol.v1.Transaction;
 import java.util.EnumSet;
-import java.util.Set;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**

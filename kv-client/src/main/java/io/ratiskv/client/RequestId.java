@@ -1,6 +1,5 @@
 package io.ratiskv.client;
 
-import org.jspecify.annotations.Nullable;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.internal.engine.BatchId;
@@ -8,6 +7,7 @@ import io.ratiskv.client.internal.engine.WriteId;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.TypedText;
 import java.io.Serializable;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Uniquely identifies a write. Every {@linkplain KvException#requestId() failure} with an unknown

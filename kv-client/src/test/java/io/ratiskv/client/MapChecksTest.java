@@ -48,8 +48,8 @@ class MapChecksTest {
     users.set("1", "anna");
     List<Runnable> calls =
         List.of(
-            users::size,
-            users::isEmpty,
+            () -> assertThat(users.size()).isOne(),
+            () -> assertThat(users.isEmpty()).isFalse(),
             users::clear,
             users::select,
             () -> users.forEach((_, _) -> {}),
@@ -116,17 +116,18 @@ class MapChecksTest {
 
   @Test
   void paddedIntegersUndecodableKeysAndHashedKeysStopNoMap() {
+    record Name(String text) {}
     kv.put("ids/042", "");
     kv.put("prices/none", "");
-    Codec<CharSequence> hashes =
+    Codec<Name> hashes =
         Codec.of(
-            CharSequence.class,
-            text -> Calls.utf8("#" + text.toString().hashCode(), "hash"),
-            bytes -> new String(bytes, StandardCharsets.UTF_8));
+            Name.class,
+            name -> Calls.utf8("#" + name.text().hashCode(), "hash"),
+            bytes -> new Name(new String(bytes, StandardCharsets.UTF_8)));
     kv.put("hashed/#97", "found");
     assertThat(map("ids/", Codec.longs()).get(1L)).isNull();
     assertThat(map("prices/", Codec.doubles()).get(1.0)).isNull();
-    assertThat(map("hashed/", hashes).get("a")).isEqualTo("found");
+    assertThat(map("hashed/", hashes).get(new Name("a"))).isEqualTo("found");
   }
 
   @Test

@@ -119,7 +119,8 @@ class MapScanTest {
         .isThrownBy(() -> records.select().startingWith("1"))
         .withMessageContainingAll("Name.group", "Long");
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> map("starts/numbers/", Codec.longs(), List.of()).select().startingWith("1"))
+        .isThrownBy(
+            () -> map("starts/numbers/", Codec.longs(), List.of()).select().startingWith("1"))
         .withMessageContaining("Codec.strings()");
   }
 

@@ -20,7 +20,8 @@ public final class SeenVersion {
   /** Records the version of a read, or of a batch's last operation. */
   void raise(ServerMessage message) {
     BatchResult batch = message.getApplied().getResult();
-    raise(Math.max(message.getRead().getVersion(), batch.getVersion() + batch.getNumbersCount() - 1));
+    raise(
+        Math.max(message.getRead().getVersion(), batch.getVersion() + batch.getNumbersCount() - 1));
   }
 
   long get() {
