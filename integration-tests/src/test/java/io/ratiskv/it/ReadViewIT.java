@@ -132,7 +132,9 @@ class ReadViewIT {
           String first = view.get("moved").valueAsString();
           if (first.equals("old")) {
             makeLeader(cluster.idsBut(cluster.leader()).get(0));
-            kv.put("moved", "new");
+            try (KvClient other = cluster.client()) {
+              other.put("moved", "new");
+            }
           }
           try {
             return first + " " + view.get("moved").valueAsString();

@@ -77,7 +77,7 @@ class KvMapTest {
 
   @Test
   void anUpdateUnderEndlessContentionTimesOutWithoutWriting() {
-    KvMap<String, Long> rival = numbers(kv, "contended/");
+    KvMap<String, Long> rival = numbers(other, "contended/");
     rival.set("n", 0L);
     KvMap<String, Long> map = numbers(kv.withTimeout(Duration.ofMillis(300)), "contended/");
     assertThatThrownBy(() ->
