@@ -84,7 +84,7 @@ class MapChecksTest {
   @ValueSource(strings = {"+1.0", "9e0"})
   void aMapWithAKeyOfAnotherFormAtEitherEndThrowsUntilItIsMigrated(String odd) {
     Transaction fill = new Transaction().put("seats/" + odd, "taken");
-    IntStream.range(0, KeyCheck.SAMPLE_KEYS).forEach(i -> fill.put("seats/" + (500.0 + i), ""));
+    IntStream.range(0, MapKeyCheck.SAMPLE_KEYS).forEach(i -> fill.put("seats/" + (500.0 + i), ""));
     kv.commit(fill);
     KvMap<Double, String> seats = map("seats/", Codec.doubles());
     Double seat = Double.valueOf(odd);

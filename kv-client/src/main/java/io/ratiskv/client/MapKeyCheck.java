@@ -15,7 +15,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * Detects stored keys that a map's codec now encodes differently, so that lookups would miss them.
  * It samples each map of one client once. Thread-safe.
  */
-final class KeyCheck {
+final class MapKeyCheck {
   /** Read from each end of a map, because keys of a newer form may sort before or after them. */
   static final int SAMPLE_KEYS = 100;
 
