@@ -1,5 +1,6 @@
 package io.ratiskv.client;
 
+import io.ratiskv.protocol.Positions;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.internal.LimitMessages;
@@ -27,6 +28,13 @@ final class OperationFactory {
 
   static Operation putKeepingExpiry(byte[] key, byte[] value) {
     return withValue(Operation.Kind.PUT_KEEPING_EXPIRY, key, value);
+  }
+
+  static Operation putNext(String counter, byte[] value) {
+    byte[] key = Calls.utf8(counter, "counter");
+    LimitExceededException.check(
+        "counter size in bytes", key.length, Limits.MAX_KEY_BYTES - Positions.DIGITS);
+    return withValue(Operation.Kind.PUT_NEXT, key, value);
   }
 
   static Operation append(byte[] key, byte[] value) {

@@ -1,5 +1,8 @@
 package io.ratiskv.client;
 
+import io.ratiskv.protocol.Positions;
+import io.ratiskv.internal.KeyText;
+import java.util.HashMap;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.internal.Failure;
@@ -69,10 +72,35 @@ final class WriteSet {
   private final Map<ByteString, KeyWrites> byKey = new LinkedHashMap<>();
   private final CounterBounds bounds = new CounterBounds();
 
+  /** The puts whose keys the commit chooses. They follow all other writes. */
+  private final List<Operation> nextPuts = new ArrayList<>();
+
+  /** The keys that those puts may get, by counter. */
+  private final Map<ByteString, KeyRange> nextKeys = new HashMap<>();
+
   private int size;
   private long bytes;
 
   void add(Operation operation) {
+    if (operation.getKind() == Operation.Kind.PUT_NEXT) {
+      nextPuts.add(operation);
+      nextKeys.computeIfAbsent(operation.getKey(), WriteSet::positionsOf);
+    } else {
+      addToKey(operation);
+    }
+    size++;
+    bytes += operation.getSerializedSize();
+    LimitExceededException.check(LimitMessages.REQUEST, bytes, Limits.MAX_BATCH_BYTES);
+  }
+
+  private static KeyRange positionsOf(ByteString counter) {
+    // The colon follows the digits.
+    return new KeyRange(
+        counter.concat(ByteString.copyFromUtf8(Positions.digits(0))),
+        counter.concat(ByteString.copyFromUtf8(":")));
+  }
+
+  private void addToKey(Operation operation) {
     KeyWrites writes = byKey.get(operation.getKey());
     if (writes != null
         && (operation.getKind() == Operation.Kind.PUT
@@ -86,9 +114,32 @@ final class WriteSet {
       byKey.put(operation.getKey(), writes);
     }
     writes.add(operation);
-    size++;
-    bytes += operation.getSerializedSize();
-    LimitExceededException.check(LimitMessages.REQUEST, bytes, Limits.MAX_BATCH_BYTES);
+  }
+
+  /** Throws {@link IllegalStateException} if a get of the key could miss an own {@code putNext}. */
+  void checkReadable(ByteString key) {
+    nextKeys.forEach((counter, items) -> {
+      boolean isItem = key.size() == counter.size() + Positions.DIGITS && items.contains(key);
+      if (isItem || key.equals(counter)) {
+        throw unreadable(counter);
+      }
+    });
+  }
+
+  /** Throws {@link IllegalStateException} if a scan could miss an own {@code putNext}. */
+  void checkReadable(KeyRange range) {
+    nextKeys.forEach((counter, items) -> {
+      if (range.overlaps(items) || range.contains(counter)) {
+        throw unreadable(counter);
+      }
+    });
+  }
+
+  private static IllegalStateException unreadable(ByteString counter) {
+    return new IllegalStateException(
+        ("a transaction cannot read the log %s after it has appended to it, because only the commit"
+                + " chooses the positions. Read before the append, or after the commit")
+            .formatted(KeyText.quote(counter.toByteArray())));
   }
 
   /**
@@ -123,6 +174,7 @@ final class WriteSet {
   List<Operation> operations() {
     List<Operation> all = new ArrayList<>(size);
     byKey.values().forEach(writes -> all.addAll(writes.operations));
+    all.addAll(nextPuts);
     return all;
   }
 

@@ -298,7 +298,7 @@ public final class KvServer implements AutoCloseable {
       }
       directory.update(directory.incarnation().asRunning());
       BootstrapState self = FirstStart.state(directory.incarnation());
-      if (raft.raft().state().featureLevel() < FeatureLevel.NEWEST) {
+      if (raft.raft().state().featureLevel() < FeatureLevel.PREVIOUS) {
         PeerReleaseCheck.run(config, self, context.security());
       }
       MembershipWatch membership =

@@ -1,8 +1,9 @@
 package io.ratiskv.server;
 
+import io.ratiskv.statemachine.runtime.DaemonThreads;
+import io.ratiskv.server.admin.FeatureLevelUpgrade;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.protocol.ClusterIdentity;
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.BootstrapState;
 import io.ratiskv.ratis.PeerGate;
 import io.ratiskv.ratis.ServerIdentity;
@@ -223,6 +224,12 @@ public final class ServerWiring implements AutoCloseable {
             leadershipTransfer,
             () -> memberDisks.addTo(defaultLimit.addTo(self)),
             new OtherMembers(endpoint -> others.of(cluster.get()).status(endpoint)));
+    FeatureLevelUpgrade upgrade =
+        new FeatureLevelUpgrade(
+            raft,
+            committer,
+            members -> others.of(cluster.get()).otherStates(self, members),
+            DaemonThreads.pool("kv-feature-level", 1));
 
     checks =
         List.of(
@@ -238,7 +245,7 @@ public final class ServerWiring implements AutoCloseable {
             () -> spaceWarnings.check(status),
             memberDisks::poll,
             () -> committer.adaptTo(memberDisks.limiting()),
-            this::raiseFeatureLevel,
+            upgrade::check,
             check);
     raft.onLeaderChange(() -> checkExecutor.execute(() -> run(clients::announceLeader)));
     replies = new ReplyMemory(raft::isLeader);
@@ -284,13 +291,6 @@ public final class ServerWiring implements AutoCloseable {
     } else {
       reportTermination(
           new IllegalStateException("the state of the Ratis server is " + raft.terminalState()));
-    }
-  }
-
-  /** Any entry raises the level of an earlier release's data. This covers an idle cluster. */
-  private void raiseFeatureLevel() {
-    if (raft.isLeader() && raft.state().featureLevel() < FeatureLevel.NEWEST) {
-      var _ = committer.submitEmpty();
     }
   }
 

@@ -141,13 +141,12 @@ public final class RefusalFailures {
   }
 
   /** Returns the failure for a write that needs a higher feature level than the cluster has. */
-  private static Failure levelTooLow(long actual, long needed) {
+  public static Failure levelTooLow(long actual, long needed) {
     return new Failure(
         Kind.UNSUPPORTED,
-        String.format(
-            "the operation requires feature level %s, but the cluster is at level %s. Upgrade all"
-                + " servers",
-            needed, actual));
+        ("the operation requires feature level %d, but the cluster is at level %d. Upgrade all"
+                + " servers, and start or remove any member that is down")
+            .formatted(needed, actual));
   }
 
   public static String describe(Refusal refusal) {

@@ -4,7 +4,6 @@ import static io.ratiskv.ratis.server.AdminFailures.refused;
 import static io.ratiskv.ratis.server.AdminFailures.retryable;
 import static io.ratiskv.ratis.server.AdminFailures.unknown;
 
-import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.ClusterMember;
 import io.ratiskv.protocol.v1.MemberList;
 import io.ratiskv.protocol.v1.SetParameters;
@@ -145,7 +144,7 @@ public record Membership(
     return featureLevels
         .apply(added)
         .thenAccept(supported -> {
-          int level = FeatureLevel.NEWEST;
+          int level = raft.state().featureLevel();
           if (supported > 0 && supported < level) {
             throw refused(
                 String.format(

@@ -177,6 +177,16 @@ class AccessTest {
   }
 
   @Test
+  void aPutUnderTheNextPositionRequiresReadAndWritePermission() throws Exception {
+    assertThat(
+            denied(
+                transaction("billing/1", operation(Operation.Kind.PUT_NEXT, "billing/")),
+                transaction("billing/1", operation(Operation.Kind.PUT_NEXT, "log/")),
+                transaction("billing/1", operation(Operation.Kind.PUT_NEXT, "billing"))))
+        .containsExactly(1, 2);
+  }
+
+  @Test
   void aRangeDeletionIsForbiddenIfNoRuleCoversItsWholeRange() throws Exception {
     ByteString end = ByteString.copyFromUtf8("billing0");
     assertThat(

@@ -1,5 +1,6 @@
 package io.ratiskv.statemachine.core;
 
+import io.ratiskv.protocol.Positions;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.protocol.Limits;
@@ -171,7 +172,8 @@ final class BatchExecutor {
       case APPEND -> append(key, Bytes.copyOf(operation.getValue()));
       case DELETE -> store.delete(key, version) ? 1 : 0;
       case DELETE_RANGE -> deleteRange(new KeyRange(key, Bytes.copyOf(operation.getEnd())));
-      case INCREMENT -> increment(key, operation.getDelta());
+      case INCREMENT -> increment(key, operation.getDelta(), Long.MIN_VALUE);
+      case PUT_NEXT -> putNext(operation.getKey(), Bytes.copyOf(operation.getValue()));
       case TRANSACTION -> transaction(operation.getTransaction());
       case GET -> get(key);
       case SELECT ->
@@ -270,7 +272,20 @@ final class BatchExecutor {
     return true;
   }
 
-  private long increment(Bytes key, long delta) {
+  /**
+   * The version keeps positions from repeating after a restore, which sets the counter back. The
+   * counter keeps them ascending after an import into a cluster with lower versions.
+   */
+  private long putNext(ByteString counter, Bytes value) {
+    long position = increment(Bytes.copyOf(counter), 1, version);
+    if (refusal == null) {
+      put(Bytes.copyOf(counter.concat(ByteString.copyFromUtf8(Positions.digits(position)))), value);
+    }
+    return position;
+  }
+
+  /** Adds to a number, and raises the sum to {@code floor} if it is lower. */
+  private long increment(Bytes key, long delta, long floor) {
     Value old = store.get(key);
     OptionalLong number = Conditions.number(old);
     if (old != null && number.isEmpty()) {
@@ -278,7 +293,7 @@ final class BatchExecutor {
     }
     long sum;
     try {
-      sum = Math.addExact(number.getAsLong(), delta);
+      sum = Math.max(floor, Math.addExact(number.getAsLong(), delta));
     } catch (ArithmeticException e) {
       return refuse(Code.NUMBER_OVERFLOW, number.getAsLong(), delta);
     }

@@ -39,7 +39,7 @@ final class Prefetch {
   private static void addKeys(List<Operation> operations, List<Bytes> keys) {
     for (Operation operation : operations) {
       switch (operation.getKind()) {
-        case PUT, PUT_KEEPING_EXPIRY, APPEND, DELETE, INCREMENT, GET, EXPIRE -> {
+        case PUT, PUT_KEEPING_EXPIRY, PUT_NEXT, APPEND, DELETE, INCREMENT, GET, EXPIRE -> {
           if (operation.getSuffix().isEmpty()) {
             keys.add(Bytes.copyOf(operation.getKey()));
           }

@@ -199,7 +199,7 @@ public record DatabaseDirectory(Path group, LongSteps steps) {
   /** Creates the database of a server that starts from the first entry of the log. */
   void createEmpty() throws IOException {
     ByteArrayOutputStream empty = new ByteArrayOutputStream();
-    SnapshotWriter.write(KvState.empty(0, FeatureLevel.NEWEST).view(0, -1), empty);
+    SnapshotWriter.write(KvState.empty(0, FeatureLevel.PREVIOUS).view(0, -1), empty);
     var _ = importNew("of an empty state", new ByteArrayInputStream(empty.toByteArray()));
     publishNew();
   }

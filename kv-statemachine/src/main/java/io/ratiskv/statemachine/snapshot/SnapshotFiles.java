@@ -122,7 +122,7 @@ public final class SnapshotFiles implements SnapshotStorage {
 
   @Override
   public KvState createEmpty() {
-    return KvState.empty(0, FeatureLevel.NEWEST);
+    return KvState.empty(0, FeatureLevel.PREVIOUS);
   }
 
   @Override

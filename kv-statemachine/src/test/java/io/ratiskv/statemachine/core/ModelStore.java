@@ -1,5 +1,6 @@
 package io.ratiskv.statemachine.core;
 
+import java.util.Locale;
 import io.ratiskv.protocol.v1.BatchResult;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Condition;
@@ -268,6 +269,7 @@ final class ModelStore {
       case DELETE -> deleted(values.remove(key) == null ? 0 : 1);
       case DELETE_RANGE -> deleted(deleteRange(key, write.getEnd()));
       case INCREMENT -> increment(key, BigInteger.valueOf(write.getDelta()));
+      case PUT_NEXT -> putNext(key, write.getValue());
       case EXPIRE -> expire(write, get(key));
       case OPEN_LEASE -> hold(write, leases.containsKey(write.getLease()));
       case RENEW_LEASE -> hold(write, true);
@@ -330,6 +332,16 @@ final class ModelStore {
         .removeIf(
             key -> ORDER.compare(key, from) >= 0 && (end.isEmpty() || ORDER.compare(key, end) < 0));
     return before - values.size();
+  }
+
+  private long putNext(ByteString counter, ByteString value) {
+    Versioned old = get(counter);
+    boolean isBehind = isNumber(old) && number(old).longValue() < version;
+    BigInteger delta = isBehind ? BigInteger.valueOf(version).subtract(number(old)) : BigInteger.ONE;
+    long position = increment(counter, delta);
+    String digits = String.format(Locale.ROOT, "%019d", position);
+    put(counter.concat(ByteString.copyFromUtf8(digits)), value, MISSING);
+    return position;
   }
 
   private long increment(ByteString key, BigInteger delta) {

@@ -83,10 +83,17 @@ public final class RandomOperations {
     List<Operation> otherwise = new ArrayList<>();
     for (int i = random.nextInt(4); i > 0; i--) {
       when.add(condition(key()));
-      then.add(reads && oneIn(2) ? get(key()) : write());
-      otherwise.add(reads && oneIn(2) ? get(key()) : write());
+      then.add(part(reads));
+      otherwise.add(part(reads));
     }
     return Transactions.transaction(when, then, otherwise);
+  }
+
+  private Operation part(boolean reads) {
+    if (reads && oneIn(2)) {
+      return get(key());
+    }
+    return oneIn(8) ? Transactions.putNext(key(), "x".repeat(random.nextInt(4))) : write();
   }
 
   /** Returns a random condition that usually holds. */

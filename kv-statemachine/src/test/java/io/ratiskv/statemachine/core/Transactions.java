@@ -23,6 +23,10 @@ public final class Transactions {
     return of(Kind.INCREMENT, key).setDelta(delta).build();
   }
 
+  public static Operation putNext(String counter, String value) {
+    return of(Kind.PUT_NEXT, counter).setValue(ByteString.copyFromUtf8(value)).build();
+  }
+
   public static Operation get(String key) {
     return of(Kind.GET, key).build();
   }

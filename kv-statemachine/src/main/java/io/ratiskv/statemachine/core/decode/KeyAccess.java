@@ -31,7 +31,7 @@ public interface KeyAccess {
   /**
    * Returns whether the client may execute an operation. Conditions and gets need read permission;
    * other operations on keys need write permission. An increment needs both, since it returns the
-   * value. Any client with a session may use leases. A selector, and an operation on the selected
+   * value, and so does a put under the next position, whose key starts with that of its counter. Any client with a session may use leases. A selector, and an operation on the selected
    * key, need the permission for the prefix, which covers every key that starts with it. A
    * transaction is forbidden if anything in it is.
    */
@@ -40,7 +40,7 @@ public interface KeyAccess {
     return switch (operation.getKind()) {
       case PUT, PUT_KEEPING_EXPIRY, APPEND, DELETE, EXPIRE -> mayWrite(key);
       case DELETE_RANGE -> mayWriteRange(key, operation.getEnd());
-      case INCREMENT -> mayRead(key) && mayWrite(key);
+      case INCREMENT, PUT_NEXT -> mayRead(key) && mayWrite(key);
       case GET, SELECT -> mayRead(key);
       case TRANSACTION -> {
         Transaction parts = operation.getTransaction();

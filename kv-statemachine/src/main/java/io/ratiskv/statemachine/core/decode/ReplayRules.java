@@ -6,8 +6,8 @@ import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 
 /**
- * The feature level from which each rule of the state machine applies. Every new entry has the
- * level {@link FeatureLevel#NEWEST}, so these matter only for the logs and snapshots that earlier
+ * The feature level from which each rule of the state machine applies. Every new entry has at
+ * least the level {@link FeatureLevel#PREVIOUS}, so most of these matter only for the logs and snapshots that earlier
  * releases stored. Such an entry must have the same effect and the same replies as when it was
  * written, including its refusals. Never change a value here.
  */
@@ -51,6 +51,9 @@ public final class ReplayRules {
   /** Transactions with more than {@link Limits#MAX_SMALL_TRANSACTION_PARTS} parts. */
   public static final int LARGE_TRANSACTIONS = 8;
 
+  /** A put under the next position of a counter. */
+  public static final int POSITIONS = 9;
+
   private ReplayRules() {}
 
   /** Returns the level that an operation needs as part of a transaction. */
@@ -72,6 +75,7 @@ public final class ReplayRules {
 
   static int of(Operation.Kind kind) {
     return switch (kind) {
+      case PUT_NEXT -> POSITIONS;
       case PUT_KEEPING_EXPIRY -> KEEP_EXPIRY;
       case SELECT -> SELECTORS;
       case EXPIRE, OPEN_LEASE, RENEW_LEASE, CLOSE_LEASE -> EXPIRY;
