@@ -56,6 +56,7 @@ record PlainWrite(Operation operation) {
           step.getSuffix().isEmpty()
               ? reads.covers(step.getKey())
               : reads.hasScannedIn(KeyRange.prefix(step.getKey().toByteArray()));
+      case PUT_NEXT -> reads.overlaps(KeyRange.prefix(step.getKey().toByteArray()));
       case DELETE_RANGE -> reads.overlaps(rangeOf(step));
       case EXPIRE, OPEN_LEASE, RENEW_LEASE, CLOSE_LEASE -> false;
       case TRANSACTION, GET, SELECT, KIND_UNSPECIFIED, UNRECOGNIZED -> false;

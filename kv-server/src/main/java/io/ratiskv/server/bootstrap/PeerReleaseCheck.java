@@ -27,7 +27,7 @@ public final class PeerReleaseCheck {
     for (Member member : config.members()) {
       int level =
           member.equals(config.self()) ? 0 : cluster.featureLevel(member.client().toString());
-      if (level > 0 && level < FeatureLevel.NEWEST) {
+      if (level > 0 && level < FeatureLevel.PREVIOUS) {
         throw new IllegalArgumentException(
             "%s at %s runs a release before 0.10.0. Either stop all servers and upgrade them together, or first upgrade them one at a time to 0.14.0"
                 .formatted(member.id(), member.client()));
