@@ -1,10 +1,10 @@
 package io.ratiskv.client;
 
-import io.ratiskv.protocol.Positions;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.internal.LimitMessages;
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.Positions;
 import io.ratiskv.protocol.v1.Operation;
 import java.util.List;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;

@@ -63,8 +63,8 @@ public final class TransactionResult {
   /**
    * Returns the numeric result of an operation: the value's length in bytes after a put or an
    * append; 1 if a delete or an expire found its key, else 0; the number of keys that a range
-   * deletion or the closing of a lease deleted; the new value after an increment; the position for {@code putNext}; the key's version
-   * for a get or a selection.
+   * deletion or the closing of a lease deleted; the new value after an increment; the position for
+   * {@code putNext}; the key's version for a get or a selection.
    *
    * @throws IndexOutOfBoundsException if no such operation was executed
    */

@@ -1,17 +1,17 @@
 package io.ratiskv.client;
 
-import io.ratiskv.protocol.Positions;
-import io.ratiskv.internal.KeyText;
-import java.util.HashMap;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.internal.Failure;
 import io.ratiskv.client.internal.LimitMessages;
+import io.ratiskv.internal.KeyText;
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.Positions;
 import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 import java.math.BigInteger;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

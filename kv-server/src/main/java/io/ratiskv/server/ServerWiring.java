@@ -1,7 +1,5 @@
 package io.ratiskv.server;
 
-import io.ratiskv.statemachine.runtime.DaemonThreads;
-import io.ratiskv.server.admin.FeatureLevelUpgrade;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.ratiskv.protocol.ClusterIdentity;
 import io.ratiskv.protocol.v1.BootstrapState;
@@ -16,6 +14,7 @@ import io.ratiskv.ratis.server.UnreachablePeers;
 import io.ratiskv.ratis.storage.DataDirectory;
 import io.ratiskv.server.admin.AdminHandler;
 import io.ratiskv.server.admin.DefaultDataLimit;
+import io.ratiskv.server.admin.FeatureLevelUpgrade;
 import io.ratiskv.server.admin.MemberDisks;
 import io.ratiskv.server.admin.Membership;
 import io.ratiskv.server.admin.ReplicatedParameters;
@@ -51,6 +50,7 @@ import io.ratiskv.service.security.CallOrigin;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Credentials;
 import io.ratiskv.service.security.Security;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
 import io.ratiskv.statemachine.runtime.Fatal;
 import io.ratiskv.statemachine.runtime.TaskThread;
 import java.io.IOException;

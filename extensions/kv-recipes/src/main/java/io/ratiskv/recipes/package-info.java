@@ -1,6 +1,6 @@
 /**
  * Distributed coordination on the Java client: {@link io.ratiskv.recipes.KvLock} and related locks,
- * {@link io.ratiskv.recipes.LeaderElection}, {@link io.ratiskv.recipes.KvWorkQueue}, {@link
+ * {@link io.ratiskv.recipes.LeaderElection}, {@link io.ratiskv.recipes.KvWorkQueue}, {@link io.ratiskv.recipes.KvLog}, {@link
  * io.ratiskv.recipes.KvGroup}, {@link io.ratiskv.recipes.KvLatch} and {@link
  * io.ratiskv.recipes.KvBarrier}.
  *

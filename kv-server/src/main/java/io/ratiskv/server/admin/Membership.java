@@ -144,7 +144,7 @@ public record Membership(
     return featureLevels
         .apply(added)
         .thenAccept(supported -> {
-          int level = raft.state().featureLevel();
+          int level = parameters.committer().featureLevel();
           if (supported > 0 && supported < level) {
             throw refused(
                 String.format(

@@ -1,5 +1,7 @@
 package io.ratiskv.service.client;
 
+import io.ratiskv.statemachine.core.KvState;
+import io.ratiskv.protocol.FeatureLevel;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -178,6 +180,7 @@ class AccessTest {
 
   @Test
   void aPutUnderTheNextPositionRequiresReadAndWritePermission() throws Exception {
+    raft.install(KvState.empty(0, FeatureLevel.NEWEST));
     assertThat(
             denied(
                 transaction("billing/1", operation(Operation.Kind.PUT_NEXT, "billing/")),

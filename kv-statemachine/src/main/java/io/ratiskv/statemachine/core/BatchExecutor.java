@@ -1,9 +1,9 @@
 package io.ratiskv.statemachine.core;
 
-import io.ratiskv.protocol.Positions;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.protocol.Limits;
+import io.ratiskv.protocol.Positions;
 import io.ratiskv.protocol.WorkSteps;
 import io.ratiskv.protocol.v1.BatchResult;
 import io.ratiskv.protocol.v1.Code;

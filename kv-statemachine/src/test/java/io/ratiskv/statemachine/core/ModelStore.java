@@ -1,6 +1,5 @@
 package io.ratiskv.statemachine.core;
 
-import java.util.Locale;
 import io.ratiskv.protocol.v1.BatchResult;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Condition;
@@ -17,6 +16,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -337,7 +337,8 @@ final class ModelStore {
   private long putNext(ByteString counter, ByteString value) {
     Versioned old = get(counter);
     boolean isBehind = isNumber(old) && number(old).longValue() < version;
-    BigInteger delta = isBehind ? BigInteger.valueOf(version).subtract(number(old)) : BigInteger.ONE;
+    BigInteger delta =
+        isBehind ? BigInteger.valueOf(version).subtract(number(old)) : BigInteger.ONE;
     long position = increment(counter, delta);
     String digits = String.format(Locale.ROOT, "%019d", position);
     put(counter.concat(ByteString.copyFromUtf8(digits)), value, MISSING);

@@ -31,9 +31,10 @@ public interface KeyAccess {
   /**
    * Returns whether the client may execute an operation. Conditions and gets need read permission;
    * other operations on keys need write permission. An increment needs both, since it returns the
-   * value, and so does a put under the next position, whose key starts with that of its counter. Any client with a session may use leases. A selector, and an operation on the selected
-   * key, need the permission for the prefix, which covers every key that starts with it. A
-   * transaction is forbidden if anything in it is.
+   * value, and so does a put under the next position, whose key starts with that of its counter.
+   * Any client with a session may use leases. A selector, and an operation on the selected key,
+   * need the permission for the prefix, which covers every key that starts with it. A transaction
+   * is forbidden if anything in it is.
    */
   default boolean allows(Operation operation) {
     ByteString key = operation.getKey();

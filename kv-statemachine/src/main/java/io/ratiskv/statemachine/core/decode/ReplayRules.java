@@ -6,10 +6,10 @@ import io.ratiskv.protocol.v1.Condition;
 import io.ratiskv.protocol.v1.Operation;
 
 /**
- * The feature level from which each rule of the state machine applies. Every new entry has at
- * least the level {@link FeatureLevel#PREVIOUS}, so most of these matter only for the logs and snapshots that earlier
- * releases stored. Such an entry must have the same effect and the same replies as when it was
- * written, including its refusals. Never change a value here.
+ * The feature level from which each rule of the state machine applies. Every new entry has at least
+ * the level {@link FeatureLevel#PREVIOUS}, so most of these matter only for the logs and snapshots
+ * that earlier releases stored. Such an entry must have the same effect and the same replies as
+ * when it was written, including its refusals. Never change a value here.
  */
 public final class ReplayRules {
   /** The initial level. */
