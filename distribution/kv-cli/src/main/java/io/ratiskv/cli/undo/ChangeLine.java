@@ -24,6 +24,7 @@ import java.util.function.Consumer;
  * @param previousBytes the length of the previous value; -1 if the key did not exist
  * @param previousChecksum its CRC-32C if the line is compact, otherwise {@link #NO_CHECKSUM}
  * @param valueBytes the length of the new value; -1 if the key was deleted
+ * @param position the new value if a log's counter could have it, otherwise 0
  * @param previousVersion 0 if the key did not exist
  * @param expiryMillis when the previous value would have expired, in milliseconds since 1970;
  *     {@link #NEVER} if it had no TTL
@@ -37,6 +38,7 @@ record ChangeLine(
     long version,
     boolean isExpiry,
     int valueBytes,
+    long position,
     long previousVersion,
     boolean wasLeased,
     long expiryMillis,
@@ -115,6 +117,7 @@ record ChangeLine(
         version,
         type.equals("expire"),
         isPut ? value.length : -1,
+        LogKeys.position(value, version),
         previousVersion,
         flag(fields, "previousLeased"),
         expiryMillis(fields, lastTime),
@@ -134,6 +137,7 @@ record ChangeLine(
         version,
         false,
         length + appended,
+        0,
         fields.number("previousVersion"),
         flag(fields, "previousLeased"),
         expiryMillis,

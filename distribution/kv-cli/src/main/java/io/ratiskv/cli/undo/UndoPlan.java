@@ -1,5 +1,7 @@
 package io.ratiskv.cli.undo;
 
+import java.util.stream.Collectors;
+import java.util.Map;
 import io.ratiskv.cli.transfer.BadFileException;
 import io.ratiskv.cli.transfer.Progress;
 import io.ratiskv.cli.undo.EarlierValues.Header;
@@ -18,10 +20,11 @@ import java.util.zip.CRC32C;
 
 /**
  * What a file of changes asks for: each key gets back what it had before its first change, if it is
- * still as its last change left it. The lines may be in any order, and may be repeated.
+ * still as its last change left it. The lines may be in any order, and may be repeated. Appends
+ * to a log are left out, because readers may have passed them.
  *
  * <p>Keys are numbered from 0, by the version of their first change and then by name. A plan needs
- * about 60 bytes of heap and a copy of the key for each line. Not thread-safe.
+ * about 70 bytes of heap and a copy of the key for each line. Not thread-safe.
  */
 final class UndoPlan {
   /** The expected version of a key that was also changed between two of its lines. */
@@ -36,6 +39,7 @@ final class UndoPlan {
     final long version;
     final int previousBytes;
     final int valueBytes;
+    final long position;
     final boolean hadTtl;
     final boolean wasLeased;
     final boolean isExpiry;
@@ -43,6 +47,9 @@ final class UndoPlan {
 
     /** Whether {@link #offset} leads to the previous value, and not only to its checksum. */
     boolean hasPrevious;
+
+    /** Whether the line is the item or the counter of an append to a log. */
+    boolean isAppend;
 
     long offset;
     int key = -1;
@@ -52,6 +59,7 @@ final class UndoPlan {
       this.version = line.version();
       this.previousBytes = line.previousBytes();
       this.valueBytes = line.valueBytes();
+      this.position = line.position();
       this.hadTtl = line.expiryMillis() != ChangeLine.NEVER;
       this.wasLeased = line.wasLeased();
       this.isExpiry = line.isExpiry();
@@ -72,6 +80,7 @@ final class UndoPlan {
   private final boolean[] hasLaterTtl;
   private final boolean[] isDeletedAgain;
   private String epoch = "";
+  private long appends;
 
   /**
    * Reads and validates the whole file, which is not needed afterwards.
@@ -84,6 +93,9 @@ final class UndoPlan {
     ChangeLine.read(file, line -> add(line, progress));
     Comparator<Change> byVersion = Comparator.comparingLong(change -> change.version);
     Comparator<Change> byName = (one, other) -> Arrays.compareUnsigned(one.name, other.name);
+    changes.sort(byVersion);
+    forEachRun(byVersion, this::markAppends);
+    changes.removeIf(change -> change.isAppend);
     changes.sort(byName.thenComparing(byVersion));
     forEachRun(
         byName,
@@ -118,6 +130,37 @@ final class UndoPlan {
     Header header =
         new Header(number, line.previousVersion(), line.expiryMillis(), line.previousChecksum());
     changes.add(new Change(line, values.add(header, line.previous().value())));
+  }
+
+  /**
+   * Finds the appends among the lines of one transaction. They leave a position in their counter,
+   * and create the keys of consecutive positions up to that one.
+   */
+  private void markAppends(List<Change> transaction) {
+    List<Change> counters = transaction.stream().filter(change -> change.position > 0).toList();
+    if (counters.isEmpty()) {
+      return;
+    }
+    Map<ByteBuffer, List<Change>> created =
+        transaction.stream()
+            .filter(change -> change.previousBytes < 0)
+            .collect(Collectors.groupingBy(change -> ByteBuffer.wrap(change.name)));
+    for (Change counter : counters) {
+      for (long position = counter.position; position >= counter.version; position--) {
+        List<Change> item = created.get(LogKeys.item(counter.name, position));
+        if (item == null) {
+          break;
+        }
+        appends += item.getFirst().isAppend ? 0 : 1;
+        item.forEach(line -> line.isAppend = true);
+        counter.isAppend = true;
+      }
+    }
+  }
+
+  /** Returns the number of appends to logs that the file has, and that the plan leaves out. */
+  long appends() {
+    return appends;
   }
 
   private void forEachRun(Comparator<Change> order, Consumer<List<Change>> runs) {
