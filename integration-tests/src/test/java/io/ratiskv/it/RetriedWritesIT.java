@@ -53,6 +53,7 @@ class RetriedWritesIT {
     long third = write(session, new Transaction().when(key, If.length(3)).append(key, "d"), 1);
     write(session, new Transaction().when(key, If.notVersion(third)).put(key, "not now"), 0);
     write(session, new Transaction().when(key, If.exists()).delete(key), 1);
+    write(session, new Transaction().putNext(key + " log/", new byte[1]), 1);
     long lease = key.hashCode() * 2L + 1;
     Operation increment =
         Operation.newBuilder()

@@ -80,7 +80,7 @@ class LargeTransactionsIT {
   }
 
   @Test
-  void theLargestTransactionOnDiskReachesAMirrorAndThePreviousBackupCommand() throws Exception {
+  void theLargestTransactionOnDiskReachesAMirrorAndABackup() throws Exception {
     servers.start(Engines.configure(config("data"), ROCKSDB).build());
     try (KvClient kv = client();
         Mirror mirror = kv.mirror(ROWS)) {
@@ -91,15 +91,7 @@ class LargeTransactionsIT {
     }
 
     String file = directory.resolve("backup").toString();
-    Path output = directory.resolve("output");
-    Process backup =
-        Release.previous().start(List.of("backup", file, "--endpoints", endpoint), output);
-    try {
-      assertThat(backup.onExit()).succeedsWithin(Eventually.TIMEOUT);
-      assertThat(backup.exitValue()).as(Files.readString(output)).isZero();
-    } finally {
-      backup.destroyForcibly();
-    }
+    run("backup", file, "--endpoints", endpoint);
     awaitRows(file, "a");
   }
 

@@ -1,5 +1,11 @@
 package io.ratiskv.it.process;
 
+import io.ratiskv.recipes.KvLog;
+import io.ratiskv.client.RefusedException;
+import io.ratiskv.client.Outcome;
+import io.ratiskv.client.KvFuture;
+import io.ratiskv.client.Codec;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -109,7 +115,8 @@ class ReleaseIT {
     for (int round = 0; round < engines.length; round++) {
       KvServer server = start(Engines.configure(config, engines[round]).build());
       try (KvClient kv = KvClient.builder().endpoints(self.client().toString()).build()) {
-        assertTheFirstCallMayNeedTheNewestLevel(List.of(self.client().toString()));
+        assertTheFirstCallMayNeedLevelEight(List.of(self.client().toString()));
+        new KvLog<>(kv, "~", Codec.strings()).append("a single server waits for no other");
         kv.put("~" + round, "write");
         assertThat(scan(self.client().toString()))
             .startsWith(withoutTtls(release.contents(recording)).toArray(String[]::new));
@@ -120,7 +127,7 @@ class ReleaseIT {
     }
   }
 
-  private static void assertTheFirstCallMayNeedTheNewestLevel(List<String> endpoints) {
+  private static void assertTheFirstCallMayNeedLevelEight(List<String> endpoints) {
     Transaction large = new Transaction().when("~", If.notLeased());
     for (int i = 0; i < Limits.MAX_SMALL_TRANSACTION_PARTS; i++) {
       large.delete("~/" + i);
@@ -202,7 +209,7 @@ class ReleaseIT {
 
   @ParameterizedTest
   @EnumSource
-  void aBackupOfTheReleaseBecomesAClusterWhoseQuorumServesEveryFeatureAtOnce(Release release)
+  void aBackupOfTheReleaseBecomesAClusterWhoseQuorumServesAtOnce(Release release)
       throws IOException {
     // Both engines write the same format.
     String recording = release.recordings().get(release.recordings().size() - 1);
@@ -225,7 +232,7 @@ class ReleaseIT {
     JvmServers cluster = new JvmServers();
     try (KvAdmin admin = KvAdmin.withTimeout(Eventually.TIMEOUT)) {
       cluster.startTogether(configs.subList(1, 3));
-      assertTheFirstCallMayNeedTheNewestLevel(endpoints);
+      assertTheFirstCallMayNeedLevelEight(endpoints);
       cluster.start(configs.get(0));
       for (String endpoint : endpoints) {
         Eventually.until(endpoint + " is ready", () -> admin.status(endpoint).ready());
@@ -364,72 +371,115 @@ class ReleaseIT {
   }
 
   @Test
-  void noCallOfEitherVersionFailsBeforeDuringOrAfterARollingUpgradeAndARollback() throws Exception {
+  void aRollingUpgradeWithARollbackFailsOnlyTheAppendsToALogThatComeTooEarly() throws Exception {
     Release release = Release.previous();
     servers.runFrom(release.classPath());
     servers.startAll();
     assertEveryKindOfCallWorks(KvProgram.classPath());
     ServerProcess first = servers.leader();
+    ServerProcess second = servers.allBut(first).get(0);
+    ServerProcess last = servers.allBut(first).get(1);
     try (AppendLoad load = AppendLoad.start(3, servers::asyncClient);
         OldAppends old = new OldAppends(release, servers, folder.resolve("old"));
         KvClient kv = servers.client().build()) {
+      KvLog<String> log = new KvLog<>(kv, "events", Codec.strings());
+      Step work =
+          () -> {
+            load.awaitMore(100);
+            old.append(100);
+            assertOnlyAppendsFail(kv, log);
+          };
+      work.run();
+
+      servers.runOn(Engines.MIXED);
+      restart(first, KvProgram.classPath(), work);
+      restart(second, KvProgram.classPath(), work);
+      elect(second);
+      work.run();
+      assertTheBackupCommandWorks(release, second);
+
+      // A member that is down may come back with either release.
+      last.stop();
+      work.run();
+      servers.runFrom(release.classPath());
+      servers.start(last);
+      servers.awaitUp(last);
+      restart(first, release.classPath(), work);
+      restart(first, KvProgram.classPath(), work);
+
+      // The client stays connected to the leader, so it has to be told of the new level.
+      restart(last, KvProgram.classPath(), () -> {});
+      Eventually.until("an append succeeds", () -> tryAppend(log));
       load.awaitMore(100);
       old.append(100);
-
-      servers.runFrom(KvProgram.classPath());
-      servers.runOn(Engines.MIXED);
-      // Upgrade the leader first, so that both a new and an old server get to be the leader.
-      List<ServerProcess> order = new ArrayList<>(servers.allBut(first));
-      order.add(0, first);
-      for (ServerProcess server : order) {
-        server.stop();
-        servers.start(server);
-        servers.awaitUp(server);
-        load.awaitMore(100);
-        old.append(100);
-      }
-
-      // Roll a quorum back.
-      servers.runFrom(release.classPath());
-      for (ServerProcess server : servers.allBut(first)) {
-        server.stop();
-        servers.start(server);
-        servers.awaitUp(server);
-        load.awaitMore(100);
-        old.append(100);
-      }
 
       load.stop();
       assertThat(load.failures()).isEmpty();
       load.verify(kv);
       assertThat(old.end()).isEqualTo(kv.get(OldAppends.KEY).valueAsString());
+      assertThat(log.read(0, 100)).map(KvLog.Item::value).containsExactly("in time");
       servers.awaitEqualDigests();
       assertThat(servers.unexpectedEnds()).isEmpty();
     }
     assertEveryKindOfCallWorks(release.classPath());
   }
 
-  @ParameterizedTest
-  @EnumSource
-  void theBackupCommandOfThePreviousReleaseStillWorks(Engine engine) throws Exception {
-    Release release = Release.previous();
-    Member self = member("n1");
-    String endpoint = self.client().toString();
-    ServerConfig.Builder config =
-        ServerConfig.builder(Release.CLUSTER, "n1", List.of(self), folder.resolve("data"));
-    KvServer server = start(Engines.configure(config, engine).build());
-    try (KvClient kv = KvClient.builder().endpoints(endpoint).build()) {
-      kv.put("k", "v");
-      Path output = folder.resolve("output");
-      String file = folder.resolve("backup").toString();
+  private interface Step {
+    void run() throws Exception;
+  }
 
-      Process backup = release.start(List.of("backup", file, "--endpoints", endpoint), output);
+  private void restart(ServerProcess server, String classPath, Step afterwards) throws Exception {
+    server.stop();
+    servers.runFrom(classPath);
+    servers.start(server);
+    servers.awaitUp(server);
+    afterwards.run();
+  }
 
-      assertThat(backup.waitFor(Eventually.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
-      assertThat(backup.exitValue()).as(Files.readString(output)).isZero();
-    } finally {
-      server.close();
+  private static void elect(ServerProcess server) {
+    try (KvAdmin admin = KvAdmin.withTimeout(Eventually.TIMEOUT)) {
+      Eventually.eventually(
+          server.id() + " leads",
+          () ->
+              assertThatNoException()
+                  .isThrownBy(() -> admin.transferLeadership(server.endpoint(), server.id())));
     }
+  }
+
+  /** Calls puts and appends without waiting, so that they would share batches. */
+  private static void assertOnlyAppendsFail(KvClient kv, KvLog<String> log) {
+    List<KvFuture<?>> puts = new ArrayList<>();
+    List<KvFuture<?>> appends = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      puts.add(kv.async().put("beside/" + i, ""));
+      appends.add(kv.async().commit(log.append(new Transaction(), "too early")));
+    }
+    puts.forEach(KvFuture::join);
+    for (KvFuture<?> append : appends) {
+      assertThatThrownBy(append::join)
+          .cause()
+          .hasMessageContaining("Upgrade all servers")
+          .isInstanceOfSatisfying(
+              RefusedException.class, e -> assertThat(e.outcome()).isEqualTo(Outcome.NOT_APPLIED));
+    }
+  }
+
+  private static boolean tryAppend(KvLog<String> log) {
+    try {
+      return log.append("in time") > 0;
+    } catch (RefusedException e) {
+      assertThat(e.code()).isEqualTo(RefusedException.Code.UNSUPPORTED);
+      return false;
+    }
+  }
+
+  private void assertTheBackupCommandWorks(Release release, ServerProcess server) throws Exception {
+    Path output = folder.resolve("output");
+    String file = folder.resolve("backup").toString();
+    Process backup =
+        release.start(List.of("backup", file, "--endpoints", server.endpoint()), output);
+    assertThat(backup.waitFor(Eventually.TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    assertThat(backup.exitValue()).as(Files.readString(output)).isZero();
   }
 
   /** A process of the release that appends each line of its input to a key. */

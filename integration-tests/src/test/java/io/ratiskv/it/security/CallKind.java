@@ -1,5 +1,7 @@
 package io.ratiskv.it.security;
 
+import io.ratiskv.protocol.Positions;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -68,6 +70,15 @@ enum CallKind {
             tx.put(c.key(), c.value());
             return null;
           });
+    }
+  },
+  PUT_NEXT(Needs.LEADER, "PUT_NEXT") {
+    @Override
+    void make(Caller c) {
+      Transaction append = new Transaction().putNext(c.key(), c.value().getBytes(UTF_8));
+      long position = c.kv().commit(append).number(0);
+      assertThat(c.kv().get(c.key() + Positions.digits(position)).valueAsString())
+          .isEqualTo(c.value());
     }
   },
   SELECT(Needs.LEADER, "SELECT") {
