@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.client.Expiry;
+import io.ratiskv.client.Codec;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Lease;
 import io.ratiskv.client.Transaction;
+import io.ratiskv.recipes.KvLog;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testkit.KvClusterExtension;
 import io.ratiskv.testkit.TestCluster;
@@ -131,6 +133,27 @@ class UndoTest {
     assertThat(again.exitCode()).isZero();
     assertThat(again.out()).isEqualTo("0 keys restored, 4 handled by an earlier run\n");
     assertThat(kv.get(prefix + "a").version()).isEqualTo(version);
+  }
+
+  @Test
+  void anUndoLeavesTheAppendsToALogAndRestoresItsDeletedItems() {
+    KvLog<String> log = new KvLog<>(kv, prefix + "events", Codec.strings());
+    log.append("good");
+    beginDamage();
+    Transaction bad = new Transaction().put(prefix + "order", "bad");
+    for (int i = 0; i < 50; i++) {
+      log.append(bad, "bad");
+    }
+    kv.commit(bad);
+    long seen = log.append("bad");
+    kv.deleteRange(KeyRange.prefix(prefix + "events#"));
+
+    Run run = undo(damage());
+
+    assertThat(run.err()).contains("leaves 51 appended items in place");
+    assertThat(kv.get(prefix + "order").found()).isFalse();
+    assertThat(log.read(0, 100)).hasSize(52);
+    assertThat(log.append("correction")).isGreaterThan(seen);
   }
 
   @Test

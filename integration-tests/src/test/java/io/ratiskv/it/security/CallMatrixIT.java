@@ -12,6 +12,7 @@ import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Mirror;
+import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.Tls;
 import io.ratiskv.client.WrongClusterException;
 import io.ratiskv.it.Engines;
@@ -269,6 +270,10 @@ class CallMatrixIT {
     }
     if (route == Route.RELAYED && !isServed(route, call.needs)) {
       return false;
+    }
+    if (call == CallKind.PUT_NEXT && state.leader != null && rule != Rule.CLUSTER_IDENTITY) {
+      // The client keeps the operation from a cluster that cannot apply it yet.
+      return thrown instanceof RefusedException e && e.code() == RefusedException.Code.UNSUPPORTED;
     }
     return rule.failure == null ? thrown == null : rule.failure.isInstance(thrown);
   }

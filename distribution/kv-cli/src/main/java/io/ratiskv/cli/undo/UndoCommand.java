@@ -117,8 +117,13 @@ public final class UndoCommand implements Callable<Integer> {
   }
 
   private ExitCode undo(UndoPlan plan, String name) {
+    if (plan.appends() > 0) {
+      shell.note(
+          "warning: the undo leaves %s in place, because readers of the log may have acted already. Append corrections instead"
+              .formatted(Count.of(plan.appends(), "appended item")));
+    }
     if (plan.keys() == 0) {
-      shell.note("warning: " + name + " has no changes");
+      shell.note("warning: " + name + " has no changes" + (plan.appends() > 0 ? " to undo" : ""));
       return ExitCode.DONE;
     }
     UndoSteps steps = new UndoSteps(plan);

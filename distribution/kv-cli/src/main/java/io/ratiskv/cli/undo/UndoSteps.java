@@ -2,13 +2,15 @@ package io.ratiskv.cli.undo;
 
 import io.ratiskv.protocol.Limits;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 
 /**
  * Orders the keys of an undo, and divides them into <i>steps</i>, which are restored atomically.
  * Transactions that share keys form one step, as far as that fits in a commit. The steps that free
- * space come first, so that an undo works in a full store.
+ * space come first, so that an undo works in a full store. The trim mark of a log comes last, so
+ * that no reader gets past it before the items are back.
  *
  * <p>The order depends only on the set of lines, because an {@link UndoPosition} refers to it.
  */
@@ -32,7 +34,11 @@ final class UndoSteps {
       growth[root(key)] += plan.commitParts(key) > 0 ? plan.growthBytes(key, false, false) : 0;
     }
     int[] bySteps = sort(IntStream.range(0, plan.keys()).toArray(), this::root);
-    order = sort(bySteps, key -> 1 + Integer.signum(growth[root(key)]));
+    BitSet isLast = new BitSet();
+    IntStream.range(0, plan.keys())
+        .filter(key -> LogKeys.isTrimMark(plan.name(key)))
+        .forEach(key -> isLast.set(root(key)));
+    order = sort(bySteps, key -> isLast.get(root(key)) ? 3 : 1 + Integer.signum(growth[root(key)]));
   }
 
   /** Joins widely shared keys last, so that a counter separates no record from its index entry. */
