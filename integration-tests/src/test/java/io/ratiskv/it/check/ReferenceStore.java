@@ -67,7 +67,7 @@ final class ReferenceStore {
           delete(
               List.copyOf(keys.subMap(key, operation.getEnd().toStringUtf8()).keySet()), version);
       case EXPIRE, OPEN_LEASE, RENEW_LEASE, CLOSE_LEASE -> 0;
-      case SELECT, TRANSACTION, KIND_UNSPECIFIED, UNRECOGNIZED ->
+      case PUT_NEXT, SELECT, TRANSACTION, KIND_UNSPECIFIED, UNRECOGNIZED ->
           throw new IllegalArgumentException("" + operation);
     };
   }

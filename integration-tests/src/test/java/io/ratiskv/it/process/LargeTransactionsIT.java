@@ -16,7 +16,6 @@ import io.ratiskv.server.config.Member;
 import io.ratiskv.server.config.ServerConfig;
 import io.ratiskv.testing.Slow;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -1,19 +1,18 @@
 package io.ratiskv.it.process;
 
-import io.ratiskv.recipes.KvLog;
-import io.ratiskv.client.RefusedException;
-import io.ratiskv.client.Outcome;
-import io.ratiskv.client.KvFuture;
-import io.ratiskv.client.Codec;
-import static org.assertj.core.api.Assertions.assertThatNoException;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ratiskv.client.Codec;
 import io.ratiskv.client.If;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvFuture;
+import io.ratiskv.client.Outcome;
+import io.ratiskv.client.RefusedException;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.it.AppendLoad;
 import io.ratiskv.it.Engines;
@@ -24,6 +23,7 @@ import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.BootstrapState;
 import io.ratiskv.protocol.v1.GetBootstrapStateRequest;
+import io.ratiskv.recipes.KvLog;
 import io.ratiskv.server.KvServer;
 import io.ratiskv.server.config.Member;
 import io.ratiskv.server.config.ServerConfig;

@@ -1,6 +1,5 @@
 package io.ratiskv.it.security;
 
-import io.ratiskv.protocol.Positions;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -22,6 +21,7 @@ import io.ratiskv.client.Scan;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.internal.AdminConnection;
 import io.ratiskv.internal.OperatorCalls;
+import io.ratiskv.protocol.Positions;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.ReadLogRequest;
 import java.io.IOException;

@@ -1,10 +1,9 @@
 package io.ratiskv.service.client;
 
-import io.ratiskv.statemachine.core.KvState;
-import io.ratiskv.protocol.FeatureLevel;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.ClientMessage;
 import io.ratiskv.protocol.v1.Code;
@@ -26,6 +25,7 @@ import io.ratiskv.service.security.AccessRules;
 import io.ratiskv.service.security.ClientLimits;
 import io.ratiskv.service.security.Principal;
 import io.ratiskv.service.security.Role;
+import io.ratiskv.statemachine.core.KvState;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;

@@ -1,7 +1,5 @@
 package io.ratiskv.cli.undo;
 
-import java.util.stream.Collectors;
-import java.util.Map;
 import io.ratiskv.cli.transfer.BadFileException;
 import io.ratiskv.cli.transfer.Progress;
 import io.ratiskv.cli.undo.EarlierValues.Header;
@@ -14,14 +12,16 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 
 /**
  * What a file of changes asks for: each key gets back what it had before its first change, if it is
- * still as its last change left it. The lines may be in any order, and may be repeated. Appends
- * to a log are left out, because readers may have passed them.
+ * still as its last change left it. The lines may be in any order, and may be repeated. Appends to
+ * a log are left out, because readers may have passed them.
  *
  * <p>Keys are numbered from 0, by the version of their first change and then by name. A plan needs
  * about 70 bytes of heap and a copy of the key for each line. Not thread-safe.
