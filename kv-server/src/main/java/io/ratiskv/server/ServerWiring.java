@@ -228,7 +228,7 @@ public final class ServerWiring implements AutoCloseable {
         new FeatureLevelUpgrade(
             raft,
             committer,
-            members -> others.of(cluster.get()).otherStates(self, members),
+            members -> others.of(cluster.get()).otherStates(self, members).values(),
             DaemonThreads.pool("kv-feature-level", 1));
 
     checks =

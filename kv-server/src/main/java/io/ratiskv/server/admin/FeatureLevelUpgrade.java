@@ -4,7 +4,7 @@ import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.protocol.v1.BootstrapState;
 import io.ratiskv.ratis.Raft;
 import io.ratiskv.service.commit.Committer;
-import java.util.List;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -23,7 +23,7 @@ public final class FeatureLevelUpgrade {
 
   private final Raft raft;
   private final Committer committer;
-  private final Function<Map<String, String>, List<Optional<BootstrapState>>> otherStates;
+  private final Function<Map<String, String>, Collection<Optional<BootstrapState>>> otherStates;
   private final Executor polls;
   private final AtomicBoolean isPolling = new AtomicBoolean();
 
@@ -37,7 +37,7 @@ public final class FeatureLevelUpgrade {
   public FeatureLevelUpgrade(
       Raft raft,
       Committer committer,
-      Function<Map<String, String>, List<Optional<BootstrapState>>> otherStates,
+      Function<Map<String, String>, Collection<Optional<BootstrapState>>> otherStates,
       Executor polls) {
     this.raft = raft;
     this.committer = committer;
