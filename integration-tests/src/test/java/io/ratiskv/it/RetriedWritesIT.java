@@ -53,7 +53,6 @@ class RetriedWritesIT {
     long third = write(session, new Transaction().when(key, If.length(3)).append(key, "d"), 1);
     write(session, new Transaction().when(key, If.notVersion(third)).put(key, "not now"), 0);
     write(session, new Transaction().when(key, If.exists()).delete(key), 1);
-    write(session, new Transaction().putNext(key + " log/", new byte[1]), 1);
     long lease = key.hashCode() * 2L + 1;
     Operation increment =
         Operation.newBuilder()
@@ -81,6 +80,7 @@ class RetriedWritesIT {
             .when(counter, If.value("5"))
             .put(key, "back")
             .increment(counter, 1)
+            .putNext(key + " log/", new byte[1])
             .get(counter)
             .otherwise()
             .get(key),

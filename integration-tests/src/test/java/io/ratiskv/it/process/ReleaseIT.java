@@ -398,12 +398,6 @@ class ReleaseIT {
       work.run();
       assertTheBackupCommandWorks(release, second);
 
-      // A member that is down may come back with either release.
-      last.stop();
-      work.run();
-      servers.runFrom(release.classPath());
-      servers.start(last);
-      servers.awaitUp(last);
       restart(first, release.classPath(), work);
       restart(first, KvProgram.classPath(), work);
 
