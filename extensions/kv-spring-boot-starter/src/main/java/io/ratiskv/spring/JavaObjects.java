@@ -27,8 +27,7 @@ import org.springframework.core.NestedExceptionUtils;
  * Serializes cache entries and sessions with filtered Java serialization. If the application has a
  * {@link KvSerializer}, the application's values inside them are in its format. Thread-safe.
  *
- * <p>Java serialization is the default because JSON needs a library that differs between Spring
- * Boot 3 and 4, and mapping rules for every session class.
+ * <p>Java serialization is the default because JSON needs mapping rules for every session class.
  */
 final class JavaObjects {
   private static final Logger LOG = LoggerFactory.getLogger(JavaObjects.class);

@@ -18,7 +18,7 @@ import org.springframework.integration.support.locks.LockRegistry;
  * Provides Spring Integration's locks, each a {@link KvReentrantLock}. The number of lock names is
  * unbounded, so a lock stays in memory only while a thread holds it or waits for it.
  */
-final class KvLockRegistry implements LockRegistry {
+final class KvLockRegistry implements LockRegistry<Lock> {
   private static final Duration TTL = Duration.ofSeconds(10);
 
   /** Reserves space in a key for the suffix that a lock appends to its name. */

@@ -17,7 +17,6 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
-/** Tests the test kit with Spring Boot's JUnit version, which is older than the other modules'. */
 @Slow
 class ClassScopedClusterTest {
   private static TestCluster cluster;

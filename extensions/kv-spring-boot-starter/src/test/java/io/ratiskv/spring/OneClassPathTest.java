@@ -80,7 +80,7 @@ class OneClassPathTest {
                     "spring.application.name=shop",
                     "spring.grpc.server.address=127.0.0.1",
                     "spring.grpc.server.port=0")
-                .run();
+                .run("--spring.grpc.server.enabled=true");
         Client etcd =
             Client.builder()
                 .endpoints(
