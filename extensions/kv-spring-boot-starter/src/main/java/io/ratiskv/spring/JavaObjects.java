@@ -173,7 +173,7 @@ final class JavaObjects {
 
   private Object deserialize(byte[] bytes) throws IOException, ClassNotFoundException {
     try (ObjectInputStream in =
-        new ConfigurableObjectInputStream(new ByteArrayInputStream(bytes), loader)) {
+        new SpringObjectInput(bytes, loader)) {
       in.setObjectInputFilter(trusted.forStream(in.getObjectInputFilter()));
       return in.readObject();
     }

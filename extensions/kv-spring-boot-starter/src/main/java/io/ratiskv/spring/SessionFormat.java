@@ -146,7 +146,7 @@ record SessionFormat(String prefix, Duration timeout, JavaObjects objects) {
 
     private byte[] encode(MapSession state) {
       for (String name : state.getAttributeNames()) {
-        state.setAttribute(name, objects.wrap(state.getAttribute(name)));
+        state.setAttribute(name, objects.wrap(state.getRequiredAttribute(name)));
       }
       Set<String> unchanged = session.unchangedAttributes();
       byte[] stored = session.stored().value();

@@ -36,7 +36,7 @@ class SpringIntegrationTest {
 
   @Test
   void aLockExcludesOtherThreadsAndOtherInstancesAndIsReentrant() throws Exception {
-    LockRegistry here = new KvLockRegistry(kv, "locks/");
+    LockRegistry<?> here = new KvLockRegistry(kv, "locks/");
     Lock lock = here.obtain("order #1");
     lock.lock();
     try {
@@ -55,7 +55,7 @@ class SpringIntegrationTest {
   /** Spring's leader initiator does not unlock a lock that it has lost. */
   @Test
   void aLostLockOfAnExitedThreadDoesNotBlockOtherThreads() throws InterruptedException {
-    LockRegistry registry = new KvLockRegistry(kv, "abandoned/");
+    LockRegistry<?> registry = new KvLockRegistry(kv, "abandoned/");
     Thread initiator = new Thread(registry.obtain("leader")::lock);
     initiator.start();
     initiator.join();
@@ -65,7 +65,7 @@ class SpringIntegrationTest {
   }
 
   /** Returns whether another thread can take the lock. That thread releases it immediately. */
-  private static boolean canLockOnAnotherThread(LockRegistry registry, String key) {
+  private static boolean canLockOnAnotherThread(LockRegistry<?> registry, String key) {
     return CompletableFuture.supplyAsync(
             () -> {
               Lock lock = registry.obtain(key);

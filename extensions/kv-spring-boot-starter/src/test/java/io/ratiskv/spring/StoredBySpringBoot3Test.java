@@ -27,8 +27,8 @@ import org.springframework.integration.metadata.MetadataStore;
 import org.springframework.security.core.context.SecurityContext;
 
 /**
- * Opens the keys that release 0.15.0 stored in an application of Spring Boot 3.5.16. The file has
- * a key, a tab and a value in Base64 on each line. Never edit it.
+ * Opens the keys that release 0.15.0 stored in an application of Spring Boot 3.5.16. The file has a
+ * key, a tab and a value in Base64 on each line. Never edit it.
  */
 @Slow
 @SpringBootTest(properties = {"spring.application.name=shop", "ratiskv.cache.time-to-live=1h"})
@@ -43,11 +43,13 @@ class StoredBySpringBoot3Test {
   static void store(@Autowired KvClient kv) throws IOException {
     String lines = new ClassPathResource("spring-boot-3.5.keys").getContentAsString(UTF_8);
     recorded = lines.lines().map(line -> line.split("\t", -1)).toList();
-    recorded.forEach(entry -> kv.put(entry[0].getBytes(UTF_8), Base64.getDecoder().decode(entry[1])));
+    recorded.forEach(
+        entry -> kv.put(entry[0].getBytes(UTF_8), Base64.getDecoder().decode(entry[1])));
   }
 
   @Test
-  void aUserStaysLoggedInAndCanChangeTheSession(@Autowired KvClient kv, @Autowired JavaObjects objects) {
+  void aUserStaysLoggedInAndCanChangeTheSession(
+      @Autowired KvClient kv, @Autowired JavaObjects objects) {
     var sessions =
         new KvSessionRepository(kv, new SessionFormat("shop/sessions/", Duration.ZERO, objects));
     KvSession session = sessions.findByPrincipalName("anna").values().iterator().next();
@@ -58,7 +60,9 @@ class StoredBySpringBoot3Test {
     assertThat(next.<List<String>>getAttribute("cart")).containsExactly("tea", "milk");
     SecurityContext login = next.getAttribute("SPRING_SECURITY_CONTEXT");
     assertThat(login.getAuthentication().isAuthenticated()).isTrue();
-    assertThat(login.getAuthentication().getAuthorities()).singleElement().hasToString("ROLE_BUYER");
+    assertThat(login.getAuthentication().getAuthorities())
+        .singleElement()
+        .hasToString("ROLE_BUYER");
   }
 
   @Test
