@@ -29,6 +29,11 @@ public class KvAutoConfiguration {
     return new StartupChecks(environment);
   }
 
+  @Bean
+  static LateClose ratiskvLateClose() {
+    return new LateClose();
+  }
+
   /**
    * Provides a new builder for each injection, preconfigured with the settings, metrics and
    * tracing.

@@ -29,6 +29,7 @@ public class KvHealthAutoConfiguration {
       Map<String, KvClient> clients, KvProperties properties, ListableBeanFactory beans) {
     return clients.size() == 1
         ? new KvHealthIndicator(clients.values().iterator().next(), properties, beans)
-        : CompositeHealthContributor.fromMap(clients, kv -> new KvHealthIndicator(kv, properties, beans));
+        : CompositeHealthContributor.fromMap(
+            clients, kv -> new KvHealthIndicator(kv, properties, beans));
   }
 }

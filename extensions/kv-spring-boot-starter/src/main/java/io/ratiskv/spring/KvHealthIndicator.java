@@ -17,7 +17,7 @@ record KvHealthIndicator(KvClient kv, KvProperties properties, ListableBeanFacto
   public Health health() {
     Health.Builder health = Health.up();
     boolean hasLibrary =
-        ClassUtils.isPresent("io.ratiskv.embedded.KvMember", getClass().getClassLoader());
+        ClassUtils.isPresent(KvMemberAutoConfiguration.MEMBER_CLASS, getClass().getClassLoader());
     if (hasLibrary && !Members.areReady(kv, beans, health)) {
       return health.down().build();
     }

@@ -10,7 +10,6 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
@@ -20,6 +19,9 @@ import org.springframework.context.annotation.Configuration;
 @AutoConfiguration(before = KvAutoConfiguration.class)
 @ConditionalOnProperty("ratiskv.member.id")
 class KvMemberAutoConfiguration {
+  /** The name of {@link KvMember}, whose library is optional. */
+  static final String MEMBER_CLASS = "io.ratiskv.embedded.KvMember";
+
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(KvMember.class)
   @ConditionalOnProperty(name = "ratiskv.member.enabled", matchIfMissing = true)
@@ -76,16 +78,6 @@ class KvMemberAutoConfiguration {
     @ConditionalOnMissingBean
     KvClient kvClient(KvMember member) {
       return member.client();
-    }
-  }
-
-  @Configuration(proxyBeanMethods = false)
-  @ConditionalOnProperty(name = "ratiskv.member.enabled", matchIfMissing = true)
-  @ConditionalOnMissingClass("io.ratiskv.embedded.KvMember")
-  static class NoMember {
-    NoMember() {
-      throw new IllegalStateException(
-          "ratiskv.member.id needs the dependency io.ratiskv:kv-embedded");
     }
   }
 }
