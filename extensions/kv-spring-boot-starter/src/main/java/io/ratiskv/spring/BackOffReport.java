@@ -19,18 +19,26 @@ record BackOffReport(ConfigurableListableBeanFactory beans) implements SmartInit
   private static final Logger LOG = LoggerFactory.getLogger(BackOffReport.class);
   private static final String FRAMEWORKS = "io.ratiskv.spring.KvFrameworksAutoConfiguration";
   private static final String COORDINATION = "io.ratiskv.spring.KvCoordinationAutoConfiguration";
+  private static final String SHEDLOCK = COORDINATION + "$ShedLock#lockProvider";
 
   /** The description of each feature, by the class or method that declares its conditions. */
   private static final Map<String, String> PARTS =
       new TreeMap<>(
           Map.of(
-              FRAMEWORKS + "$Caches", "caches",
-              FRAMEWORKS + "$Sessions", "web sessions",
-              FRAMEWORKS + "$Sessions#ratiskvSessionEvents", "session events",
-              COORDINATION + "$ShedLock#lockProvider", "ShedLock's locks",
-              COORDINATION + "$Integration#lockRegistry", "Spring Integration's locks",
-              COORDINATION + "$Integration#metadataStore", "Spring Integration's metadata",
-              COORDINATION + "$Integration#ratiskvLeaderEvents", "leader elections"));
+              FRAMEWORKS + "$Caches",
+              "caches",
+              FRAMEWORKS + "$Sessions",
+              "web sessions",
+              FRAMEWORKS + "$Sessions#ratiskvSessionEvents",
+              "session events",
+              SHEDLOCK,
+              "ShedLock's locks",
+              COORDINATION + "$Integration#lockRegistry",
+              "Spring Integration's locks",
+              COORDINATION + "$Integration#metadataStore",
+              "Spring Integration's metadata",
+              COORDINATION + "$Integration#ratiskvLeaderEvents",
+              "leader elections"));
 
   @Override
   public void afterSingletonsInstantiated() {
@@ -39,7 +47,12 @@ record BackOffReport(ConfigurableListableBeanFactory beans) implements SmartInit
     if (report("caches, web sessions, locks, metadata or elections", outcomes.get(FRAMEWORKS))) {
       return;
     }
-    PARTS.forEach((source, part) -> report(part, outcomes.get(source)));
+    boolean isWrapped = beans.containsSingleton(KvCoordinationAutoConfiguration.ShedLock.WRAPPED);
+    PARTS.forEach((source, part) -> {
+      if (!(isWrapped && source.equals(SHEDLOCK))) {
+        report(part, outcomes.get(source));
+      }
+    });
   }
 
   /** Logs the first condition that did not match, and returns whether there was one. */

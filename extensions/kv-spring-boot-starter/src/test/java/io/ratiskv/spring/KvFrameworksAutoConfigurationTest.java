@@ -1,15 +1,21 @@
 package io.ratiskv.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.ratiskv.client.KvClient;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
+import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
+import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,11 +23,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.webflux.autoconfigure.WebFluxAutoConfiguration;
-import org.springframework.boot.webflux.autoconfigure.WebSessionIdResolverAutoConfiguration;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ReactiveWebApplicationContextRunner;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
+import org.springframework.boot.webflux.autoconfigure.WebFluxAutoConfiguration;
+import org.springframework.boot.webflux.autoconfigure.WebSessionIdResolverAutoConfiguration;
 import org.springframework.cache.CacheManager;
 import org.springframework.context.annotation.Bean;
 import org.springframework.integration.metadata.ConcurrentMetadataStore;
@@ -241,11 +247,88 @@ class KvFrameworksAutoConfigurationTest {
     assertThat(log.lines()).anyMatch(line -> line.startsWith("WARN Web sessions stay in memory"));
   }
 
+  @Test
+  void aSessionTimeoutOfZeroMeansNeverInAServletApplication() {
+    runner
+        .withPropertyValues("spring.session.timeout=0")
+        .run(context ->
+            assertThat(
+                    context
+                        .getBean(SessionRepository.class)
+                        .createSession()
+                        .getMaxInactiveInterval())
+                .isNegative());
+  }
+
+  /** Reports every lock as taken, without asking the provider that it wraps. */
+  record Wrapper(LockProvider wrapped) implements ExtensibleLockProvider {
+    @Override
+    public Optional<SimpleLock> lock(LockConfiguration lock) {
+      return Optional.empty();
+    }
+  }
+
+  static class Report {
+    @SchedulerLock(name = "report")
+    public void run() {
+      throw new AssertionError("the job ran without its lock");
+    }
+  }
+
+  @EnableSchedulerLock(defaultLockAtMostFor = "1m")
+  static class Scheduling {}
+
+  static class WrappingAnExtensibleProvider {
+    @Bean
+    LockProvider lockProvider(ExtensibleLockProvider ours) {
+      return new Wrapper(ours);
+    }
+  }
+
+  static class WrappingAnyProvider {
+    @Bean
+    ExtensibleLockProvider wrapper(LockProvider ours) {
+      return new Wrapper(ours);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {WrappingAnExtensibleProvider.class, WrappingAnyProvider.class})
+  void jobsUseTheApplicationsLockProviderWhichCanWrapOurs(Class<?> wrapping) {
+    runner
+        .withUserConfiguration(Scheduling.class, wrapping, Report.class)
+        .run(context -> {
+          assertThat(((Wrapper) context.getBean(LockProvider.class)).wrapped())
+              .isInstanceOf(KvLockProvider.class);
+          context.getBean(Report.class).run();
+        });
+    assertThat(log.lines()).noneMatch(line -> line.contains("does not provide ShedLock"));
+  }
+
+  @Test
+  void anApplicationWithItsOwnLockProviderNeedsNoName() {
+    nameless("shedlock")
+        .withUserConfiguration(Scheduling.class, Report.class)
+        .withBean(LockProvider.class, () -> lock -> Optional.empty())
+        .run(context -> assertThatNoException().isThrownBy(context.getBean(Report.class)::run));
+  }
+
+  @Test
+  void anApplicationWithoutJCacheGetsTheCacheManager() {
+    runner
+        .withClassLoader(new FilteredClassLoader("javax.cache"))
+        .withPropertyValues("ratiskv.cache.time-to-live=1m")
+        .run(context ->
+            assertThat(context)
+                .hasSingleBean(KvCacheManager.class)
+                .doesNotHaveBean(JCacheCoexistence.class));
+  }
+
   @AutoConfiguration
   static class OtherLibrary {
     @Bean
     @ConditionalOnMissingBean
-    LockRegistry libraryLocks() {
+    LockRegistry<?> libraryLocks() {
       return new DefaultLockRegistry();
     }
   }
