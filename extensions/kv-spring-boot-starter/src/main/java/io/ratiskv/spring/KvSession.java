@@ -6,7 +6,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.session.MapSession;
@@ -28,7 +27,7 @@ final class KvSession implements Session {
   private final SessionAttributes attributes;
 
   /** Orders the saves of the blocking repository. */
-  final ReentrantLock saving = new ReentrantLock();
+  final Object saving = new Object();
 
   private Stored stored;
 
@@ -120,11 +119,12 @@ final class KvSession implements Session {
 
   /** Reapplies this request's changes on top of the session that a concurrent request wrote. */
   synchronized void merge(KvSession theirs) {
+    attributes.merge(
+        theirs.attributes, StoredAttributes.identical(stored.value(), theirs.stored.value()));
     stored = theirs.stored;
     if (!isTimeoutChanged) {
       session.setMaxInactiveInterval(theirs.getMaxInactiveInterval());
     }
-    attributes.merge(theirs.attributes);
   }
 
   @Override

@@ -19,6 +19,10 @@ import static java.io.ObjectStreamConstants.TC_OBJECT;
 import static java.io.ObjectStreamConstants.TC_REFERENCE;
 import static java.io.ObjectStreamConstants.TC_STRING;
 import static java.io.ObjectStreamConstants.baseWireHandle;
+import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toSet;
 
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
@@ -26,12 +30,18 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.StreamCorruptedException;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -115,21 +125,46 @@ final class SerialNode {
     return tag == TC_OBJECT && children.get(0).className.equals(type.getName());
   }
 
-  /** Returns the positions of the nodes that have an object or array in common with another one. */
-  static Set<Integer> sharingObjects(List<SerialNode> nodes) {
-    List<List<SerialNode>> contents = nodes.stream().map(SerialNode::reachable).toList();
-    Set<Integer> sharing = new HashSet<>();
-    for (int i = 0; i < contents.size(); i++) {
-      for (SerialNode node : contents.get(i)) {
-        if (node.visit(sharing)) {
-          node.note = i;
+  boolean endsWithNull() {
+    return !children.isEmpty() && children.getLast().tag == TC_NULL;
+  }
+
+  /** Partitions the keys into groups whose nodes are connected by shared objects or arrays. */
+  static Collection<List<Integer>> groups(Map<Integer, List<SerialNode>> nodes) {
+    Map<Integer, List<Integer>> groupOf = new HashMap<>();
+    nodes.forEach((key, roots) -> {
+      groupOf.put(key, new ArrayList<>(List.of(key)));
+      Deque<SerialNode> open = new ArrayDeque<>(roots);
+      while (!open.isEmpty()) {
+        SerialNode node = open.pop();
+        if (node.visit(groupOf)) {
+          node.note = key;
+          open.addAll(node.children);
         } else if (node.isObjectOrArray()) {
-          sharing.add(node.note);
-          sharing.add(i);
+          join(groupOf, key, node.note);
         }
       }
+    });
+    return groupOf.entrySet().stream()
+        .filter(member -> member.getKey().equals(member.getValue().getFirst()))
+        .map(Map.Entry::getValue)
+        .toList();
+  }
+
+  @SuppressWarnings("ReferenceEquality")
+  private static void join(Map<Integer, List<Integer>> groupOf, int newer, int older) {
+    List<Integer> from = requireNonNull(groupOf.get(newer));
+    List<Integer> to = requireNonNull(groupOf.get(older));
+    if (from != to) {
+      to.addAll(from);
+      from.forEach(member -> groupOf.put(member, to));
     }
-    return sharing;
+  }
+
+  /** Returns how many distinct objects or arrays of each class the nodes contain together. */
+  static Map<String, Long> countByClass(List<SerialNode> nodes) {
+    return objectsIn(nodes)
+        .collect(groupingBy(node -> node.children.getFirst().className, counting()));
   }
 
   /**
@@ -146,16 +181,14 @@ final class SerialNode {
 
   private Set<Layout> layouts() {
     IdentityHashMap<SerialNode, ByteBuffer> descriptors = new IdentityHashMap<>();
-    Set<Layout> layouts = new HashSet<>();
-    for (SerialNode node : reachable()) {
-      if (node.isObjectOrArray()) {
-        ByteBuffer descriptor =
-            descriptors.computeIfAbsent(
-                node.children.get(0), type -> ByteBuffer.wrap(type.toStream()));
-        layouts.add(new Layout(descriptor, node.ownBytes(), node.children.size()));
-      }
-    }
-    return layouts;
+    return objectsIn(List.of(this))
+        .map(node -> {
+          ByteBuffer descriptor =
+              descriptors.computeIfAbsent(
+                  node.children.get(0), type -> ByteBuffer.wrap(type.toStream()));
+          return new Layout(descriptor, node.ownBytes(), node.children.size());
+        })
+        .collect(toSet());
   }
 
   private boolean isObjectOrArray() {
@@ -170,17 +203,18 @@ final class SerialNode {
     return bytes;
   }
 
-  private List<SerialNode> reachable() {
-    List<SerialNode> found = new ArrayList<>(List.of(this));
-    visitor = found;
-    for (int i = 0; i < found.size(); i++) {
-      for (SerialNode child : found.get(i).children) {
-        if (child.visit(found)) {
-          found.add(child);
-        }
+  /** Returns each object and array that the nodes are or refer to, once. */
+  private static Stream<SerialNode> objectsIn(List<SerialNode> nodes) {
+    List<SerialNode> found = new ArrayList<>();
+    Deque<SerialNode> open = new ArrayDeque<>(nodes);
+    while (!open.isEmpty()) {
+      SerialNode node = open.pop();
+      if (node.isObjectOrArray() && node.visit(found)) {
+        found.add(node);
+        open.addAll(node.children);
       }
     }
-    return found;
+    return found.stream();
   }
 
   /** Returns whether a traversal reaches this node for the first time. */
@@ -193,8 +227,13 @@ final class SerialNode {
 
   /** Returns a stream that contains this node and all that it refers to. */
   byte[] toStream() {
+    return toStream(List.of(this));
+  }
+
+  /** Returns a stream that contains the nodes in order, and shows which objects they share. */
+  static byte[] toStream(List<SerialNode> nodes) {
     Writer writer = new Writer();
-    writer.write(this);
+    nodes.forEach(writer::write);
     return Arrays.copyOf(writer.out.array(), writer.out.position());
   }
 

@@ -33,7 +33,7 @@ final class SessionAttributes {
     this.objects = objects;
     // All attributes, because one may share an object with another that the request modifies.
     for (String name : session.getAttributeNames()) {
-      forms.put(name, objects.form(session.getAttribute(name)));
+      forms.put(name, form(name));
     }
   }
 
@@ -73,7 +73,7 @@ final class SessionAttributes {
     boolean isAnyModified = false;
     if (!exposed.isEmpty()) {
       for (String name : session.getAttributeNames()) {
-        byte[] now = objects.form(session.getAttribute(name));
+        byte[] now = form(name);
         byte[] before = forms.put(name, now);
         if (before == null || isModified(name, before, now)) {
           modified.add(name);
@@ -84,12 +84,16 @@ final class SessionAttributes {
     return isAnyModified;
   }
 
+  private byte[] form(String name) {
+    return objects.form(session.getRequiredAttribute(name));
+  }
+
   private boolean isModified(String name, byte[] before, byte[] now) {
     if (Arrays.equals(before, now)) {
       return false;
     }
     // A serializer that encrypts returns other bytes each time, even for the same content.
-    boolean isRepeatable = Arrays.equals(now, objects.form(session.getAttribute(name)));
+    boolean isRepeatable = Arrays.equals(now, form(name));
     return isRepeatable || (exposed.contains(name) && !objects.haveSameContent(before, now));
   }
 
@@ -107,14 +111,20 @@ final class SessionAttributes {
     modified.clear();
   }
 
-  /** Adopts the attributes that a concurrent request wrote, except for this request's changes. */
-  void merge(SessionAttributes theirs) {
+  /**
+   * Adopts the attributes that a concurrent request wrote, except for this request's changes.
+   *
+   * @param untouched attributes whose stored bytes that request has kept. Their forms can still
+   *     differ, for example in the order of a set
+   */
+  void merge(SessionAttributes theirs, Set<String> untouched) {
     // Modifying an object must not undo its removal, which may be a logout.
     modified.retainAll(theirs.forms.keySet());
     Set<String> names = new HashSet<>(session.getAttributeNames());
     names.addAll(theirs.forms.keySet());
     names.removeAll(assigned);
     names.removeAll(modified);
+    names.removeAll(untouched);
     for (String name : names) {
       byte[] form = theirs.forms.get(name);
       if (form == null) {
