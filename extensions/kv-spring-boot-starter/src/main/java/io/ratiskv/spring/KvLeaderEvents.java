@@ -1,11 +1,13 @@
 package io.ratiskv.spring;
 
+import static java.util.Objects.requireNonNull;
+
 import io.ratiskv.client.KvClient;
 import io.ratiskv.recipes.LeaderElection;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.integration.leader.Context;
@@ -39,10 +41,7 @@ final class KvLeaderEvents implements SmartLifecycle {
 
   private LeaderElection join(String role) {
     String name = ManagementFactory.getRuntimeMXBean().getName();
-    Candidate candidate = new Candidate(role);
-    LeaderElection election = LeaderElection.join(kv, prefix + role, name, TTL, candidate);
-    candidate.election.complete(election);
-    return election;
+    return new Candidate(role).join(name);
   }
 
   @Override
@@ -59,13 +58,22 @@ final class KvLeaderEvents implements SmartLifecycle {
   private final class Candidate implements LeaderElection.Listener, Context {
     private final String role;
 
-    /** A future, because the first event can arrive before {@code join} has returned. */
-    private final CompletableFuture<LeaderElection> election = new CompletableFuture<>();
+    /** Guarded by {@code this}, because the first event can arrive before it is assigned. */
+    private @Nullable LeaderElection election;
 
     private volatile boolean isLeader;
 
     Candidate(String role) {
       this.role = role;
+    }
+
+    synchronized LeaderElection join(String name) {
+      election = LeaderElection.join(kv, prefix + role, name, TTL, this);
+      return election;
+    }
+
+    private synchronized LeaderElection election() {
+      return requireNonNull(election);
     }
 
     @Override
@@ -82,12 +90,12 @@ final class KvLeaderEvents implements SmartLifecycle {
 
     @Override
     public boolean isLeader() {
-      return isLeader && election.join().isLeader();
+      return isLeader && election().isLeader();
     }
 
     @Override
     public void yield() {
-      election.join().resign();
+      election().resign();
     }
 
     @Override
