@@ -1,5 +1,6 @@
 package io.ratiskv.spring;
 
+import static java.io.ObjectStreamConstants.TC_NULL;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ratiskv.client.Expiry;
@@ -9,6 +10,7 @@ import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.client.TransactionResult;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.AbstractMap.SimpleImmutableEntry;
 import java.util.ArrayList;
@@ -32,7 +34,8 @@ import org.springframework.cache.support.NullValue;
  *       <td>A {@code Map.Entry} of cache key and value. Unequal keys can collide, so a reader
  *           compares the key
  *   <tr><td>{@code index:} and the digest of a text of a {@link KeyFingerprint}
- *       <td>A list of the store keys of the entries with this fingerprint
+ *       <td>A list of the store keys of the entries with this fingerprint. If it lists only a
+ *           placeholder, a null follows
  * </table>
  *
  * <p>Indexes exist only for cache keys that can be equal but print differently, such as sets. Such
@@ -94,7 +97,7 @@ record CacheEntries(KvClient kv, String prefix, Duration ttl, JavaObjects object
     GetResult found = kv.get(name);
     Map.Entry<?, ?> entry = decode(found);
     Placeholder placeholder =
-        isPlaceholder(key, entry) ? new Placeholder(name, found.version()) : null;
+        isPlaceholderOf(key, entry) ? new Placeholder(name, found.version()) : null;
     return new Lookup(
         value(key, entry), placeholder, Map.of(name, found.version()), Set.of(), Map.of());
   }
@@ -117,7 +120,7 @@ record CacheEntries(KvClient kv, String prefix, Duration ttl, JavaObjects object
         replaced.add(found.getKey());
         value = value == null ? value(key, entry) : value;
       }
-      if (isPlaceholder(key, entry)) {
+      if (isPlaceholderOf(key, entry)) {
         placeholder = new Placeholder(found.getKey(), found.getValue().version());
         versions.put(placeholder.name(), placeholder.version());
       }
@@ -178,17 +181,22 @@ record CacheEntries(KvClient kv, String prefix, Duration ttl, JavaObjects object
 
   /** Returns a write that applies only if the lookup is still current. */
   Write write(Object key, byte[] entry, Lookup before) {
-    return write(key, entry, before, Expiry.after(ttl), version -> {});
+    return write(key, entry, before, /* isPlaceholder= */ false, version -> {});
   }
 
   private Write write(
-      Object key, byte[] entry, Lookup before, Expiry expiry, LongConsumer onStored) {
+      Object key, byte[] entry, Lookup before, boolean isPlaceholder, LongConsumer onStored) {
+    Expiry expiry =
+        Expiry.after(isPlaceholder && ttl.compareTo(LONGEST_LOAD) < 0 ? LONGEST_LOAD : ttl);
     Map<String, byte[]> values = new HashMap<>(Map.of(name(key), entry));
     before
         .others()
         .forEach((index, others) -> {
-          List<String> names = new ArrayList<>(others);
+          List<@Nullable String> names = new ArrayList<>(others);
           names.add(name(key));
+          if (isPlaceholder && others.isEmpty()) {
+            names.add(null);
+          }
           values.put(index, objects.write(names));
         });
     return new Write(
@@ -204,8 +212,22 @@ record CacheEntries(KvClient kv, String prefix, Duration ttl, JavaObjects object
 
   /** Returns the write of a placeholder. Its indexes still outlive the other entries in them. */
   Write writePlaceholder(Object key, byte[] placeholder, Lookup before, LongConsumer onStored) {
-    Duration longer = ttl.compareTo(LONGEST_LOAD) > 0 ? ttl : LONGEST_LOAD;
-    return write(key, placeholder, before, Expiry.after(longer), onStored);
+    return write(key, placeholder, before, /* isPlaceholder= */ true, onStored);
+  }
+
+  /**
+   * Returns whether a stored value is a placeholder, or an index that lists nothing else. It loads
+   * no class, and parses only the values that end like one of these.
+   */
+  static boolean isPlaceholder(byte[] stored) {
+    int end = stored.length;
+    try {
+      return end >= 2
+          && (stored[end - 1] == TC_NULL || stored[end - 2] == TC_NULL)
+          && SerialNode.parse(stored).endsWithNull();
+    } catch (IOException | IndexOutOfBoundsException | StackOverflowError e) {
+      return false;
+    }
   }
 
   /** Like {@link #find}, after a placeholder was written. Only a key with indexes needs a read. */
@@ -225,7 +247,7 @@ record CacheEntries(KvClient kv, String prefix, Duration ttl, JavaObjects object
     }
   }
 
-  /** Removes the entry of a key, and returns whether there was one. */
+  /** Removes the entry or placeholder of a key, and returns whether there was one. */
   boolean evict(Object key) {
     while (true) {
       Lookup before = prepare(key);
@@ -271,7 +293,7 @@ record CacheEntries(KvClient kv, String prefix, Duration ttl, JavaObjects object
         : null;
   }
 
-  private static boolean isPlaceholder(Object key, Map.@Nullable Entry<?, ?> entry) {
+  private static boolean isPlaceholderOf(Object key, Map.@Nullable Entry<?, ?> entry) {
     return entry != null && entry.getValue() == null && key.equals(entry.getKey());
   }
 

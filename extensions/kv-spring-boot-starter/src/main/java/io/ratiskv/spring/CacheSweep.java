@@ -6,29 +6,24 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Scan;
 import io.ratiskv.client.Transaction;
 import java.util.Iterator;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Measures the caches under a prefix, and evicts the least recently written entries. Its memory use
- * does not depend on the number of entries. Single-use, and not thread-safe.
+ * Measures the caches under a prefix, and evicts first the oldest placeholders, and then the least
+ * recently written entries. Its memory use does not depend on the number of entries.
  */
-final class CacheSweep {
+record CacheSweep(KvClient kv, String prefix) {
   /** The prefix of internal keys. Cache names are URL-encoded, so none can start with it. */
   static final String BOOKKEEPING = "!";
 
-  private static final int MAX_AGE_GROUPS = 4_096;
+  /**
+   * The share of the target size that the newest placeholders keep. Those of the loads in progress
+   * are among them, and a load that loses its placeholder is not cached.
+   */
+  private static final double PLACEHOLDER_SHARE = 0.05;
+
   private static final int DELETES_PER_WRITE = 200;
-
-  private final KvClient kv;
-  private final String prefix;
-
-  /** A histogram of entry sizes by age. Its key is the version shifted right by {@link #shift}. */
-  private NavigableMap<Long, Long> bytesByAge = new TreeMap<>();
-
-  private int shift;
 
   /**
    * The result of a sweep.
@@ -37,46 +32,41 @@ final class CacheSweep {
    */
   record Result(long bytes, long evictedKeys) {}
 
-  CacheSweep(KvClient kv, String prefix) {
-    this.kv = kv;
-    this.prefix = prefix;
-  }
-
   Result trimTo(long targetBytes) {
-    try (Stream<Entry> entries = scan(Scan.of(KeyRange.prefix(prefix)))) {
-      entries.forEach(this::count);
+    Scan all = Scan.of(KeyRange.prefix(prefix));
+    SizesByAge placeholders = new SizesByAge();
+    SizesByAge values = new SizesByAge();
+    try (Stream<Entry> entries = scan(all)) {
+      entries.forEach(entry ->
+          (CacheEntries.isPlaceholder(entry.value()) ? placeholders : values)
+              .add(entry.version(), CacheBudget.size(entry.key(), entry.value())));
     }
-    long bytes = bytesByAge.values().stream().mapToLong(Long::longValue).sum();
-    long newestEvicted = -1;
-    for (Map.Entry<Long, Long> group : bytesByAge.entrySet()) {
-      if (bytes <= targetBytes) {
-        break;
-      }
-      bytes -= group.getValue();
-      newestEvicted = group.getKey();
+    long reserve = (long) (targetBytes * PLACEHOLDER_SHARE);
+    long placeholdersEnd = placeholders.trimTo(Math.max(reserve, targetBytes - values.bytes()));
+    long end = values.trimTo(targetBytes - placeholders.bytes());
+    long evicted = 0;
+    if (placeholdersEnd > end) {
+      evicted =
+          evict(
+              all,
+              entry ->
+                  entry.version() < end
+                      || (entry.version() < placeholdersEnd
+                          && CacheEntries.isPlaceholder(entry.value())));
+    } else if (end > 0) {
+      evicted = evict(all.keysOnly(), entry -> entry.version() < end);
     }
-    return new Result(bytes, newestEvicted < 0 ? 0 : evictUpTo(newestEvicted));
+    return new Result(placeholders.bytes() + values.bytes(), evicted);
   }
 
   private Stream<Entry> scan(Scan scan) {
     return kv.scan(scan).filter(entry -> !entry.keyAsString().startsWith(prefix + BOOKKEEPING));
   }
 
-  private void count(Entry entry) {
-    long bytes = CacheBudget.size(entry.key(), entry.value());
-    bytesByAge.merge(entry.version() >> shift, bytes, Long::sum);
-    while (bytesByAge.size() > MAX_AGE_GROUPS) {
-      NavigableMap<Long, Long> coarser = new TreeMap<>();
-      bytesByAge.forEach((age, sum) -> coarser.merge(age >> 1, sum, Long::sum));
-      bytesByAge = coarser;
-      shift++;
-    }
-  }
-
-  private long evictUpTo(long age) {
+  private long evict(Scan scan, Predicate<Entry> isEvicted) {
     long evicted = 0;
-    try (Stream<Entry> keys = scan(Scan.of(KeyRange.prefix(prefix)).keysOnly())) {
-      Iterator<Entry> old = keys.filter(entry -> (entry.version() >> shift) <= age).iterator();
+    try (Stream<Entry> entries = scan(scan)) {
+      Iterator<Entry> old = entries.filter(isEvicted).iterator();
       while (old.hasNext()) {
         Transaction deletes = new Transaction();
         for (int i = 0; i < DELETES_PER_WRITE && old.hasNext(); i++) {

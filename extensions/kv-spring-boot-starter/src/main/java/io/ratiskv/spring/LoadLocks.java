@@ -5,25 +5,17 @@ import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.OverloadedException;
 import io.ratiskv.recipes.KvLock;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 
 /**
  * The cluster-wide locks of {@code @Cacheable(sync = true)}. They only avoid duplicate work, so a
  * caller that cannot get one loads the value anyway.
- *
- * @param waits provides the threads that wait for a lock on behalf of asynchronous callers
  */
-record LoadLocks(KvClient kv, String prefix, Executor waits) {
+record LoadLocks(KvClient kv, String prefix) {
   /** How soon another instance takes over a load if the loading instance dies. */
   private static final Duration TTL = Duration.ofSeconds(10);
 
   /** The longest wait for a lock. It also breaks deadlocks between loaders. */
   private static final Duration MAX_WAIT = Duration.ofMinutes(1);
-
-  CompletableFuture<Runnable> acquireAsync(String cache, Object key) {
-    return CompletableFuture.supplyAsync(() -> acquire(cache, key), waits);
-  }
 
   /** Waits for a cache key's lock, and returns a release action that any thread may run. */
   Runnable acquire(String cache, Object key) {

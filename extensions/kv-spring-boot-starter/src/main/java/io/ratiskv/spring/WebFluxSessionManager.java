@@ -30,9 +30,9 @@ final class WebFluxSessionManager {
   }
 
   /**
-   * Replaces the in-memory store of Spring Boot's default session manager. That manager is
-   * defined by an early auto-configuration. Running before it would also order the starter's other
-   * features before the providers that they must back off from.
+   * Replaces the in-memory store of Spring Boot's default session manager. That manager is defined
+   * by an early auto-configuration. Running before it would also order the starter's other features
+   * before the providers that they must back off from.
    */
   @Bean
   SmartInitializingSingleton ratiskvWebSessionStore(

@@ -15,6 +15,7 @@ import java.io.Serializable;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -34,7 +35,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.CachePut;
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.interceptor.SimpleKey;
 
 @Slow
@@ -170,7 +176,7 @@ class KvCacheTest {
 
   @ParameterizedTest
   @MethodSource("keysThatAreChangedDuringALoad")
-  void anEvictionOrPutDuringASynchronizedLoadWins(Object key, Object equal) {
+  void anEvictionOrPutDuringAnyLoadWins(Object key, Object equal) {
     // A neighbour in the index of some keys.
     cache.put(new User(2, "ben", Size.SMALL), 2);
     assertLoadIsOverruled(key, () -> there.evict(equal), null);
@@ -194,6 +200,113 @@ class KvCacheTest {
         .isEqualTo("old");
     assertThat(there.get(key, String.class)).isEqualTo(expected);
     cache.evict(key);
+    Cache plain = here.getCache("products");
+    assertThat(plain.get(key)).isNull();
+    plain.put(key, load.get());
+    assertThat(there.get(key, String.class)).isEqualTo(expected);
+    cache.evict(key);
+  }
+
+  @EnableCaching
+  static class Caching {}
+
+  static class Prices {
+    @Cacheable(cacheNames = "products", key = "#item", unless = "#result == null")
+    public String price(String item, Supplier<String> load) {
+      return load.get();
+    }
+
+    @Cacheable(cacheNames = "products", key = "#item")
+    public CompletableFuture<String> priceLater(String item, Supplier<String> load) {
+      return CompletableFuture.supplyAsync(load);
+    }
+
+    @CachePut(cacheNames = "products", key = "#item")
+    public String change(String item, String price) {
+      return price;
+    }
+  }
+
+  @Test
+  void springsAnnotationsTellALateLoadFromAPut() {
+    new ApplicationContextRunner()
+        .withUserConfiguration(Caching.class, Prices.class)
+        .withBean(CacheManager.class, KvCacheTest::manager)
+        .run(context -> {
+          Prices prices = context.getBean(Prices.class);
+          assertThat(prices.price("a", () -> prices.change("a", "new") + "?")).isEqualTo("new?");
+          assertThat(prices.price("a", () -> "again")).isEqualTo("new");
+          assertThat(prices.priceLater("b", () -> prices.change("b", "new") + "?").join())
+              .isEqualTo("new?");
+          assertThat(prices.priceLater("b", () -> "again").join()).isEqualTo("new");
+
+          assertThat(prices.price("c", () -> null)).isNull();
+          there.put("c", "theirs");
+          prices.change("c", "ours");
+          assertThat(there.get("c", String.class)).isEqualTo("ours");
+        });
+  }
+
+  @Test
+  void aCacheObjectThatIsKeptDropsNoLaterPut() {
+    Cache kept = here.getCache("products");
+    assertThat(kept.get("a")).isNull();
+    assertThat(kept.get("a")).isNull();
+    there.put("a", "theirs");
+    kept.put("a", "ours");
+    assertThat(there.get("a", String.class)).isEqualTo("ours");
+  }
+
+  @Test
+  void repeatedMissesShareOnePlaceholderThatIsNoValue() {
+    assertThat(here.getCache("products").get("a")).isNull();
+    long version = kv.get("cache/products/a").version();
+    assertThat(here.getCache("products").get("a")).isNull();
+    assertThat(kv.get("cache/products/a").version()).isPositive().isEqualTo(version);
+    assertThat(cache.evictIfPresent("a")).isFalse();
+    assertThat(kv.get("cache/products/a").found()).isFalse();
+  }
+
+  @Test
+  void aSweepEvictsOldPlaceholdersBeforeValuesAndSparesALoadInProgress() {
+    // These values end like a placeholder or its index.
+    List<Object> values = List.of("soup", new Product(null, 1), Arrays.asList("a", null));
+    values.forEach(value -> cache.put(values.indexOf(value), value));
+    cache.put("large", new byte[20_000]);
+    CacheSweep sweep = new CacheSweep(kv, "cache/products/");
+    long valueBytes = sweep.trimTo(Long.MAX_VALUE).bytes();
+    for (int i = 0; i < 10; i++) {
+      assertThat(here.getCache("products").get("unknown" + i)).isNull();
+      assertThat(here.getCache("products").get(Set.of(i))).isNull();
+    }
+    Cache loading = here.getCache("products");
+    assertThat(loading.get("slow")).isNull();
+
+    long target = valueBytes + 2_000;
+    assertThat(sweep.trimTo(target).bytes()).isLessThanOrEqualTo(target);
+
+    assertThat(sweep.trimTo(target).evictedKeys()).isZero();
+    assertThat(kv.get("cache/products/unknown0").found()).isFalse();
+    values.forEach(value -> assertThat(cache.get(values.indexOf(value)).get()).isEqualTo(value));
+    assertThat(cache.get("large")).isNotNull();
+    loading.put("slow", 1);
+    assertThat(cache.get("slow", Integer.class)).isEqualTo(1);
+  }
+
+  @Test
+  void asynchronousCallersThatWaitForLocksDoNotDelayOtherKeys() {
+    CompletableFuture<Integer> slow = new CompletableFuture<>();
+    List<CompletableFuture<Integer>> loads = new ArrayList<>();
+    IntStream.range(0, 70).forEach(key -> loads.add(there.retrieve(key, () -> slow)));
+    await().atMost(Duration.ofMinutes(1)).until(() -> slow.getNumberOfDependents() == 70);
+    IntStream.range(0, 70).forEach(key -> loads.add(cache.retrieve(key, () -> slow)));
+
+    assertThat(cache.retrieve("other", () -> CompletableFuture.completedFuture(2)))
+        .succeedsWithin(Duration.ofSeconds(50))
+        .isEqualTo(2);
+
+    slow.complete(1);
+    assertThat(loads).map(CompletableFuture::join).containsOnly(1);
   }
 
   @Test
@@ -204,15 +317,19 @@ class KvCacheTest {
 
   @Test
   void anAsynchronousCallAfterAnEvictionDoesNotShareAnEarlierLoad() {
+    MeterRegistry metrics = new SimpleMeterRegistry();
+    new CacheMetrics(metrics).bind(here);
+    Cache counted = here.getCache("shared");
     CompletableFuture<String> slow = new CompletableFuture<>();
-    CompletableFuture<String> first = cache.retrieve("a", () -> slow);
+    CompletableFuture<String> first = counted.retrieve("a", () -> slow);
     await().atMost(Duration.ofMinutes(1)).until(() -> slow.getNumberOfDependents() > 0);
-    there.evict("a");
+    elsewhere.getCache("shared").evict("a");
     CompletableFuture<String> second =
-        cache.retrieve("a", () -> CompletableFuture.completedFuture("new"));
+        counted.retrieve("a", () -> CompletableFuture.completedFuture("new"));
     await()
         .atMost(Duration.ofMinutes(1))
-        .until(() -> ((KvCache) cache).count(KvCache.Event.MISS).sum() == 2);
+        .until(
+            () -> metrics.get("cache.gets").tag("result", "miss").functionCounter().count() == 2);
     slow.complete("old");
     assertThat(first.join()).isEqualTo("old");
     assertThat(second.join()).isEqualTo("new");

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Named.named;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.embedded.KvMember;
@@ -56,6 +58,7 @@ class SpringCallbackFailuresTest extends CallbackFailures {
 
   private final String prefix = UUID.randomUUID() + "/";
   private final String key = prefix + "k";
+  private final MeterRegistry metrics = new SimpleMeterRegistry();
 
   @BeforeAll
   static void start() throws Exception {
@@ -112,7 +115,7 @@ class SpringCallbackFailuresTest extends CallbackFailures {
           Throwable thrown = catchThrowable(() -> cache.put("k", "v"));
           assertThat(thrown == null || Thread.currentThread().isInterrupted()).isTrue();
           assertInterruptRestored();
-          assertThat(((KvCache) cache).count(KvCache.Event.SKIPPED_NOT_SERIALIZABLE).sum()).isOne();
+          assertThat(metrics.get("ratiskv.cache.skipped").tag("reason", "not-serializable").functionCounter().count()).isOne();
         });
   }
 
@@ -205,6 +208,7 @@ class SpringCallbackFailuresTest extends CallbackFailures {
             null,
             new JavaObjects(List.of(), null, serializer),
             StoreUsage.UNKNOWN);
+    new CacheMetrics(metrics).bind(caches);
     try {
       check.accept(caches.getCache("cache"));
     } finally {
