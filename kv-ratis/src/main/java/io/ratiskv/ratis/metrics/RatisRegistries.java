@@ -3,8 +3,8 @@ package io.ratiskv.ratis.metrics;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toMap;
 
+import io.prometheus.metrics.config.MetricsProperties;
 import io.prometheus.metrics.config.PrometheusProperties;
-import io.prometheus.metrics.config.PrometheusPropertiesLoader;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.core.metrics.GaugeWithCallback;
 import io.prometheus.metrics.core.metrics.Histogram;
@@ -22,7 +22,6 @@ import io.prometheus.metrics.model.snapshots.Labels;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -46,26 +45,22 @@ import org.apache.ratis.util.TimeDuration;
  * requests a registry for each component of each server in the JVM. Thread-safe.
  */
 public final class RatisRegistries extends MetricRegistries {
-  private static final String PREFIX = "io.prometheus.metrics.";
-
   /**
    * The settings of every metric, including the service's. Native histograms and exemplars are off:
    * they double the cost of an update, and the text format doesn't show them.
    */
   public static final PrometheusProperties PROPERTIES =
-      // The loader also works in the old Prometheus version that Spring Boot 3.5 selects for the
-      // test kit, which has no builder for these properties.
-      PrometheusPropertiesLoader.load(
-          new HashMap<>(
-              Map.of(
-                  PREFIX + "exemplarsEnabled",
-                  "false",
-                  PREFIX + "histogramClassicOnly",
-                  "true",
+      PrometheusProperties.builder()
+          .defaultMetricsProperties(
+              MetricsProperties.builder()
+                  .exemplarsEnabled(false)
+                  .histogramClassicOnly(true)
                   // Buckets in seconds, ranging from an fsync on a fast disk to an outage.
-                  PREFIX + "histogramClassicUpperBounds",
-                  "5e-5, 1e-4, 2.5e-4, 5e-4, 1e-3, 2.5e-3, 5e-3, 0.01, 0.025, 0.05, 0.1, 0.25,"
-                      + " 0.5, 1, 2.5, 5, 10")));
+                  .histogramClassicUpperBounds(
+                      5e-5, 1e-4, 2.5e-4, 5e-4, 1e-3, 2.5e-3, 5e-3, 0.01, 0.025, 0.05, 0.1, 0.25,
+                      0.5, 1, 2.5, 5, 10)
+                  .build())
+          .build();
 
   private final RefCountingMap<MetricRegistryInfo, RatisMetricRegistry> registries =
       new RefCountingMap<>();
