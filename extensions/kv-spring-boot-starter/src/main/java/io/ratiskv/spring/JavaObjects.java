@@ -3,7 +3,6 @@ package io.ratiskv.spring;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.internal.ApplicationCode;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InvalidClassException;
@@ -20,7 +19,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.core.ConfigurableObjectInputStream;
 import org.springframework.core.NestedExceptionUtils;
 
 /**
@@ -172,8 +170,7 @@ final class JavaObjects {
   }
 
   private Object deserialize(byte[] bytes) throws IOException, ClassNotFoundException {
-    try (ObjectInputStream in =
-        new SpringObjectInput(bytes, loader)) {
+    try (ObjectInputStream in = new SpringObjectInput(bytes, loader)) {
       in.setObjectInputFilter(trusted.forStream(in.getObjectInputFilter()));
       return in.readObject();
     }

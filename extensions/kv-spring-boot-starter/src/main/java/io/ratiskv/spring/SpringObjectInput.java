@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.core.ConfigurableObjectInputStream;
 
 /**
- * Reads the objects that another version of Spring has serialized. Many of Spring's data classes
- * declare no {@code serialVersionUID}, so Java would reject them after any change of a method. They
- * are accepted as long as their fields are the same.
+ * Reads the objects that another version of Spring has serialized. Spring does not keep the {@code
+ * serialVersionUID} of its data classes stable, so they are accepted as long as their fields are
+ * the same.
  */
 final class SpringObjectInput extends ConfigurableObjectInputStream {
   /** Only these packages, because the comparison initializes a class before the filter sees it. */
@@ -32,17 +32,11 @@ final class SpringObjectInput extends ConfigurableObjectInputStream {
       return stored;
     }
     ObjectStreamClass local = ObjectStreamClass.lookup(resolveClass(stored));
-    boolean differsOnlyInMethods =
+    boolean differsOnlyInVersion =
         local != null
             && local.getSerialVersionUID() != stored.getSerialVersionUID()
-            && !declaresVersion(local.forClass())
             && fields(local).equals(fields(stored));
-    return differsOnlyInMethods ? local : stored;
-  }
-
-  private static boolean declaresVersion(Class<?> type) {
-    return Arrays.stream(type.getDeclaredFields())
-        .anyMatch(field -> field.getName().equals("serialVersionUID"));
+    return differsOnlyInVersion ? local : stored;
   }
 
   /** Returns the type and name of each field, in the order of the stream. */

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Named.named;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.Transaction;
 import io.ratiskv.embedded.KvMember;
@@ -115,7 +115,13 @@ class SpringCallbackFailuresTest extends CallbackFailures {
           Throwable thrown = catchThrowable(() -> cache.put("k", "v"));
           assertThat(thrown == null || Thread.currentThread().isInterrupted()).isTrue();
           assertInterruptRestored();
-          assertThat(metrics.get("ratiskv.cache.skipped").tag("reason", "not-serializable").functionCounter().count()).isOne();
+          assertThat(
+                  metrics
+                      .get("ratiskv.cache.skipped")
+                      .tag("reason", "not-serializable")
+                      .functionCounter()
+                      .count())
+              .isOne();
         });
   }
 
