@@ -1,18 +1,16 @@
 package io.ratiskv.client;
 
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The future of a range deletion, which sends one request after another until no key is left. */
-final class RangeDeletion extends CompletableFuture<Long> {
+final class RangeDeletion extends ClientFuture<Long> {
   static final String PARTIAL =
       "some keys of the range were deleted, so repeat the call to delete the rest";
 
   private final Supplier<KvFuture<WriteCalls.PartDeleted>> send;
-  private final ReentrantLock lock = new ReentrantLock();
+  private final Object lock = new Object();
 
   /** The latest request. Guarded by {@link #lock}, as is the next field. */
   private @Nullable Future<?> current;
@@ -32,15 +30,12 @@ final class RangeDeletion extends CompletableFuture<Long> {
 
   private void next(long before) {
     KvFuture<WriteCalls.PartDeleted> request;
-    lock.lock();
-    try {
+    synchronized (lock) {
       if (isStopped || isDone()) {
         return;
       }
       request = send.get();
       current = request;
-    } finally {
-      lock.unlock();
     }
     var _ =
         request.whenComplete((part, failure) -> {
@@ -59,12 +54,9 @@ final class RangeDeletion extends CompletableFuture<Long> {
   @Override
   public boolean cancel(boolean mayInterruptIfRunning) {
     Future<?> request;
-    lock.lock();
-    try {
+    synchronized (lock) {
       isStopped = true;
       request = current;
-    } finally {
-      lock.unlock();
     }
     if (request != null && !isDone()) {
       request.cancel(false);

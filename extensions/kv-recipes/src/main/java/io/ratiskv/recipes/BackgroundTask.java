@@ -9,7 +9,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -25,12 +24,10 @@ final class BackgroundTask {
   private static final ClientLog LOG = ClientLog.of(BackgroundTask.class);
   private static final long RETRY_SECONDS = 1;
   private static final long LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
-  private static final long EXIT_NANOS = 50_000;
 
   private final String name;
   private final Step step;
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
-  private final CompletableFuture<Void> finished = new CompletableFuture<>();
   private final Thread thread;
 
   /** When an outage was last logged. Used only by the thread. */
@@ -44,8 +41,7 @@ final class BackgroundTask {
   BackgroundTask(String name, Step step) {
     this.name = name;
     this.step = step;
-    this.thread = new Thread(this::run, "kv " + name);
-    thread.setDaemon(true);
+    this.thread = Thread.ofPlatform().daemon().name("kv " + name).unstarted(this::repeatStep);
   }
 
   void start() {
@@ -57,7 +53,9 @@ final class BackgroundTask {
     return closed;
   }
 
-  /** Waits until one of the futures completes, normally or not, or this task is closed. */
+  /**
+   * Waits in a step until one of the futures completes, normally or not, or this task is closed.
+   */
   void awaitAny(CompletableFuture<?>... reasons) {
     anyOrClosed(reasons).exceptionally(failure -> closed).join();
   }
@@ -92,19 +90,7 @@ final class BackgroundTask {
     if (mayInterrupt.getAsBoolean()) {
       thread.interrupt();
     }
-    // Thread.join would wait inside a monitor.
-    while (thread.isAlive()) {
-      finished.join();
-      LockSupport.parkNanos(this, EXIT_NANOS);
-    }
-  }
-
-  private void run() {
-    try {
-      repeatStep();
-    } finally {
-      finished.complete(null);
-    }
+    Recipes.join(thread, Deadline.never());
   }
 
   private void repeatStep() {

@@ -16,6 +16,11 @@ import java.util.concurrent.locks.ReentrantLock;
  * unlock it as often. Threads that share one instance queue locally; only the first of them waits
  * in the cluster.
  *
+ * <p>The owner is a thread, as for {@link ReentrantLock}. On a worker of a {@code ForkJoinPool}, do
+ * not wait for a future or a parallel stream of your own inside the lock: the worker may run other
+ * tasks meanwhile, and they would own the lock too. The calls and futures of the client never do
+ * so.
+ *
  * <p>If the cluster is unavailable, the locking methods throw a {@link KvException} and the lock is
  * not held; {@link #tryLock(long, TimeUnit)} returns false instead once its time has elapsed.
  *

@@ -12,8 +12,6 @@ import io.ratiskv.client.Resolution;
 import io.ratiskv.client.Scan;
 import io.ratiskv.internal.ClientLog;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -98,16 +96,9 @@ final class PendingClaim implements AutoCloseable {
       Recipes.close(lease, Recipes.CLEANUP);
       return;
     }
-    var _ =
-        CompletableFuture.runAsync(this::withdraw, PendingClaim::startThread)
-            .completeOnTimeout(null, Recipes.CLEANUP.toMillis(), TimeUnit.MILLISECONDS)
-            .join();
-  }
-
-  private static void startThread(Runnable task) {
-    Thread thread = new Thread(task, "kv withdrawal of a job claim");
-    thread.setDaemon(true);
-    thread.start();
+    Thread withdrawal =
+        Thread.ofPlatform().daemon().name("kv withdrawal of a job claim").start(this::withdraw);
+    Recipes.join(withdrawal, Deadline.after(Recipes.CLEANUP));
   }
 
   private void withdraw() {
