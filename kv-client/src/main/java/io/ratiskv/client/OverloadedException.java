@@ -1,8 +1,8 @@
 package io.ratiskv.client;
 
 /**
- * The client has too many pending calls or bytes, or the cluster has too many sessions or leases.
- * The write was not applied. Retry after other calls have completed.
+ * The client has too many pending asynchronous calls, or the cluster has too many sessions or
+ * leases. The write was not applied. Retry after other calls have completed.
  */
 public final class OverloadedException extends KvException {
   private static final long serialVersionUID = 1;

@@ -115,7 +115,7 @@
  *
  * <ul>
  *   <li>{@link io.ratiskv.client.DeadlineExceededException}: the call timed out.
- *   <li>{@link io.ratiskv.client.OverloadedException}: too many calls are pending.
+ *   <li>{@link io.ratiskv.client.OverloadedException}: too many asynchronous calls are pending.
  *   <li>{@link io.ratiskv.client.LimitExceededException}: a key, value or transaction violates a
  *       size limit, or the store is full.
  *   <li>{@link io.ratiskv.client.RefusedException}: an increment found a non-numeric value, or a

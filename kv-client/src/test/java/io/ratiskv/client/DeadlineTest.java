@@ -130,13 +130,12 @@ class DeadlineTest {
 
   @Slow
   @Test
-  void aCallBeyondThePendingCallLimitFailsImmediately() {
+  void anAsynchronousCallBeyondThePendingCallLimitFailsImmediately() {
     List<KvFuture<PutResult>> admitted =
         IntStream.range(0, 20).mapToObj(i -> lessHasty.put("k", "v" + i)).toList();
     OverloadedException failure = failure(async.put("k", "v"), OverloadedException.class);
     assertThat(failure.outcome()).isEqualTo(Outcome.NOT_APPLIED);
     assertThat(failure).hasMessageContaining("20");
-    assertThatThrownBy(() -> client.get("k")).isInstanceOf(OverloadedException.class);
 
     // Failed calls no longer count toward the limit, even if they were sent.
     admitted.forEach(put -> failure(put, DeadlineExceededException.class));

@@ -25,22 +25,7 @@ public final class Completions {
 
   private static final long POLL_NANOS = 50_000;
 
-  private final int maxOperations;
-  private final long maxBytes;
-  private final Object admission = new Object();
-  private final AtomicInteger operations = new AtomicInteger();
-
-  /**
-   * Counted separately from other calls, so that resolve still works when the client is at its
-   * limit.
-   */
-  private final AtomicInteger resolves = new AtomicInteger();
-
-  /** Counted separately too, so that writes that wait for a quorum do not displace them. */
-  private final AtomicInteger staleGets = new AtomicInteger();
-
-  private final AtomicLong staleBytes = new AtomicLong();
-  private final AtomicLong bytes = new AtomicLong();
+  private final Capacity capacity;
   private final CallbackExecutor executor;
   private final ClientThreads threads;
 
@@ -81,16 +66,16 @@ public final class Completions {
   /** Accepted calls that aren't settled. Guarded by the engine's lock. */
   private int unsettled;
 
+  /** Those of them that renew or release a lease. Guarded by the engine's lock. */
+  private int unsettledForLeases;
+
   /**
    * Creates the completions of one client.
    *
-   * @param maxOperations the limit on calls whose futures are not yet completed
-   * @param maxBytes the limit on the total size of those calls
    * @param delivered run without the lock by each thread that has run callbacks
    */
-  Completions(int maxOperations, long maxBytes, Executor executor, Runnable delivered) {
-    this.maxOperations = maxOperations;
-    this.maxBytes = maxBytes;
+  Completions(Capacity capacity, Executor executor, Runnable delivered) {
+    this.capacity = capacity;
     // The application's executor may block the timer, which must then serve no other client.
     this.threads =
         executor instanceof ClientThreads own ? own : new ClientThreads(new SharedWorkers());
@@ -107,58 +92,6 @@ public final class Completions {
 
   SharedWorkers workers() {
     return threads.workers;
-  }
-
-  /**
-   * Reserves capacity for a call, without the engine's lock. Returns a failure if a limit would be
-   * exceeded. Such a call reserves nothing even briefly, so that it displaces no other.
-   */
-  @Nullable Failure acquire(PendingCall<?> call) {
-    if (call.bypassesLimits()) {
-      return null;
-    }
-    int size = call.bytes();
-    int count;
-    long total;
-    // A release needs no lock, because it only makes room.
-    synchronized (admission) {
-      count = counterOf(call).get() + 1;
-      total = bytesOf(call).get() + size;
-      if (count <= maxOperations && total <= maxBytes) {
-        counterOf(call).incrementAndGet();
-        bytesOf(call).addAndGet(size);
-        return null;
-      }
-    }
-    String what =
-        count > maxOperations
-            ? "too many pending operations: limit "
-                + maxOperations
-                + "; wait for earlier calls or raise maxPendingOperations"
-            : "too many pending bytes: "
-                + total
-                + " with this call, limit "
-                + maxBytes
-                + "; wait for earlier calls or raise maxPendingBytes";
-    return new Failure(Failure.Kind.OVERLOADED, what);
-  }
-
-  private void release(PendingCall<?> call) {
-    if (!call.bypassesLimits()) {
-      bytesOf(call).addAndGet(-call.bytes());
-      counterOf(call).decrementAndGet();
-    }
-  }
-
-  private AtomicInteger counterOf(PendingCall<?> call) {
-    if (call.isStale()) {
-      return staleGets;
-    }
-    return call instanceof PendingResolve ? resolves : operations;
-  }
-
-  private AtomicLong bytesOf(PendingCall<?> call) {
-    return call.isStale() ? staleBytes : bytes;
   }
 
   /**
@@ -179,11 +112,21 @@ public final class Completions {
 
   /** Returns whether so many values wait for the callback executor that responses are held back. */
   boolean isBackedUp() {
-    return undeliveredBytes.get() > Math.min(maxBytes, maxReadBytes / 2);
+    return undeliveredBytes.get() > Math.min(capacity.maxBytes(), maxReadBytes / 2);
   }
 
-  void accepted() {
-    unsettled++;
+  void accepted(PendingCall<?> call) {
+    count(call, 1);
+  }
+
+  private void count(PendingCall<?> call, int sign) {
+    unsettled += sign;
+    unsettledForLeases += call.isForLease() ? sign : 0;
+  }
+
+  /** Returns whether each unsettled call only renews or releases a lease. */
+  boolean areOnlyForLeases() {
+    return unsettled == unsettledForLeases;
   }
 
   int unsettled() {
@@ -213,11 +156,11 @@ public final class Completions {
   <A> void settle(PendingCall<A> call, @Nullable A response, @Nullable Failure failure) {
     if (!call.isSettled()) {
       call.settle(response, failure);
-      unsettled--;
+      count(call, -1);
       settled.add(call);
       if (call.isCancelled()) {
         // Under the lock, so that the capacity is free when any thread's cancel returns.
-        release(call);
+        capacity.release(call);
       }
     }
   }
@@ -317,7 +260,7 @@ public final class Completions {
 
   private void complete(PendingCall<?> call) {
     if (!call.isCancelled()) {
-      release(call);
+      capacity.release(call);
     }
     call.end();
   }
@@ -370,12 +313,12 @@ public final class Completions {
 
   /** Lets queued deliveries keep their order, unless one blocks or is closing the client. */
   private void awaitDirectDeliveries() {
-    int incomplete = operations.get();
+    int incomplete = capacity.operations();
     while (directDeliveries.isAdvancingElsewhere(System.nanoTime())
         && !Thread.currentThread().isInterrupted()) {
       LockSupport.parkNanos(this, POLL_NANOS);
-      if (operations.get() < incomplete) {
-        incomplete = operations.get();
+      if (capacity.operations() < incomplete) {
+        incomplete = capacity.operations();
         directDeliveries.progressed(System.nanoTime());
       }
     }

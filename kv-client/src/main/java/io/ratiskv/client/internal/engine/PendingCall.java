@@ -79,11 +79,8 @@ public abstract sealed class PendingCall<A> permits PendingRead, PendingResolve,
     return 1;
   }
 
-  /**
-   * Returns whether the call is accepted even if the client is overloaded and, unless it is stale,
-   * while the client is closing.
-   */
-  boolean bypassesLimits() {
+  /** Returns whether the call only renews or releases a lease. A closing client accepts it. */
+  boolean isForLease() {
     return false;
   }
 

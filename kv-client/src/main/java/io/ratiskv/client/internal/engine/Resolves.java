@@ -8,10 +8,11 @@ import io.ratiskv.client.internal.leader.Connection;
 import io.ratiskv.client.internal.leader.Tuning;
 import io.ratiskv.protocol.v1.Code;
 import io.ratiskv.protocol.v1.Refusal;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +28,7 @@ final class Resolves {
   /** The resolves that wait for the fence of one batch. */
   private static final class Request {
     private final BatchId batch;
-    private final List<PendingResolve> resolves = new ArrayList<>();
+    private final Set<PendingResolve> resolves = new LinkedHashSet<>();
 
     /** The earliest unsettled batch of the session, as reported by a refusal; 0 if not known. */
     private long blockedBy;
@@ -79,16 +80,14 @@ final class Resolves {
   }
 
   /**
-   * Removes the settled resolves, and the requests that have none left.
+   * Removes a resolve that was given up, and its request if no other resolve waits for it.
    *
    * @param on the current connection, if there is one
    */
-  void removeSettled(@Nullable Connection on) {
-    for (Request request : List.copyOf(requests.values())) {
-      request.resolves.removeIf(PendingCall::isSettled);
-      if (request.resolves.isEmpty()) {
-        end(request, on);
-      }
+  void remove(PendingResolve resolve, @Nullable Connection on) {
+    Request request = requests.get(resolve.id().batch());
+    if (request != null && request.resolves.remove(resolve) && request.resolves.isEmpty()) {
+      end(request, on);
     }
   }
 

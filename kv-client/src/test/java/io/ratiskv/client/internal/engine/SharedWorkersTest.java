@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Test;
 class SharedWorkersTest {
   private final Semaphore gate = new Semaphore(0);
   private final SharedWorkers other = SharedWorkers.join();
-  private final Completions completions = new Completions(100, 100, new ClientThreads(), () -> {});
+  private final Completions completions =
+      new Completions(new Capacity(100, 100), new ClientThreads(), () -> {});
 
   @AfterEach
   void close() {
