@@ -17,7 +17,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,8 +37,7 @@ final class LocalWaiters {
   /** The common prefix of these waiters' keys. */
   private final String keyPrefix;
 
-  /** Not a monitor, because starting or closing the watch waits for the client's lock. */
-  private final ReentrantLock lock = new ReentrantLock();
+  private final Object lock = new Object();
 
   /** All waiters by key. Guarded by the lock, as is everything below. */
   private final Map<String, Waiter> byKey = new HashMap<>();
@@ -61,14 +59,11 @@ final class LocalWaiters {
     Id id = new Id(kv, places.prefix(), permits);
     while (true) {
       LocalWaiters waiters = ACTIVE.computeIfAbsent(id, absent -> new LocalWaiters(id, places));
-      waiters.lock.lock();
-      try {
+      synchronized (waiters.lock) {
         // The last waiter may have left in the meantime.
         if (ACTIVE.get(id) == waiters) {
           return waiters.add();
         }
-      } finally {
-        waiters.lock.unlock();
       }
     }
   }
@@ -114,8 +109,7 @@ final class LocalWaiters {
 
     /** Ensures that the watch reports every change after the given check of the queue position. */
     void expectSignal(long placeVersion, TransactionResult check) {
-      lock.lock();
-      try {
+      synchronized (lock) {
         token = placeVersion;
         checkedVersion = check.version();
         hasLostWatch = false;
@@ -123,37 +117,26 @@ final class LocalWaiters {
         if (changes == null || changes.afterVersion > checkedVersion) {
           watch(check);
         }
-      } finally {
-        lock.unlock();
       }
     }
 
     boolean isSignaled() {
-      lock.lock();
-      try {
+      synchronized (lock) {
         return isSignaled;
-      } finally {
-        lock.unlock();
       }
     }
 
     /** Returns whether the handover was signaled, or the last position check may be stale. */
     boolean hasNews() {
-      lock.lock();
-      try {
+      synchronized (lock) {
         return isSignaled || hasLostWatch || changedVersion > checkedVersion;
-      } finally {
-        lock.unlock();
       }
     }
 
     /** Returns whether this is the client's oldest waiter for the lock. */
     boolean isOldest() {
-      lock.lock();
-      try {
+      synchronized (lock) {
         return byAge.lowerKey(token) == null;
-      } finally {
-        lock.unlock();
       }
     }
 
@@ -168,8 +151,7 @@ final class LocalWaiters {
 
     @Override
     public void close() {
-      lock.lock();
-      try {
+      synchronized (lock) {
         byKey.remove(key);
         if (byAge.remove(token, this) && !byAge.isEmpty()) {
           byAge.firstEntry().getValue().wake();
@@ -178,8 +160,6 @@ final class LocalWaiters {
           ACTIVE.remove(id, LocalWaiters.this);
           watch(null);
         }
-      } finally {
-        lock.unlock();
       }
     }
   }
@@ -199,8 +179,7 @@ final class LocalWaiters {
 
     @Override
     public void changed(List<Change> all) {
-      lock.lock();
-      try {
+      synchronized (lock) {
         for (Change change : all) {
           String key = change.keyAsString();
           boolean isSignal = key.endsWith(TurnQueue.SIGNAL);
@@ -214,15 +193,12 @@ final class LocalWaiters {
             }
           }
         }
-      } finally {
-        lock.unlock();
       }
     }
 
     @Override
     public void ended(KvException why) {
-      lock.lock();
-      try {
+      synchronized (lock) {
         if (changes == this) {
           changes = null;
           for (Waiter waiter : byAge.values()) {
@@ -230,8 +206,6 @@ final class LocalWaiters {
             waiter.wake();
           }
         }
-      } finally {
-        lock.unlock();
       }
     }
   }

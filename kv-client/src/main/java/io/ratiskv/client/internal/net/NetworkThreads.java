@@ -44,7 +44,6 @@ public final class NetworkThreads {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   private static final long HELPER_IDLE_SECONDS = 1;
-  private static final long POLL_NANOS = 200_000;
 
   private static final int RECOVERY_ATTEMPTS = 600;
   private static final long RECOVERY_PAUSE_NANOS = 100_000_000;
@@ -300,12 +299,12 @@ public final class NetworkThreads {
 
   /** Waits for stopping threads to exit, until the {@code nanoTime} {@code end} at the latest. */
   public static void awaitExit(List<Thread> ending, long end) {
-    Thread caller = Thread.currentThread();
-    for (Thread thread : ending) {
-      // Thread.join would wait inside a monitor.
-      while (thread.isAlive() && end - System.nanoTime() > 0 && !caller.isInterrupted()) {
-        LockSupport.parkNanos(thread, POLL_NANOS);
+    try {
+      for (Thread thread : ending) {
+        TimeUnit.NANOSECONDS.timedJoin(thread, end - System.nanoTime());
       }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 }

@@ -1,10 +1,8 @@
 package io.ratiskv.client.internal.stream;
 
 import io.ratiskv.client.internal.Failure;
-import io.ratiskv.internal.Signal;
 import io.ratiskv.protocol.Limits;
 import java.util.ArrayDeque;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -34,7 +32,6 @@ public abstract class ReplyBuffer<A extends MessageLite> {
   /** Guarded by {@code this}, as are the fields below. */
   private final ArrayDeque<Page<A>> pages = new ArrayDeque<>();
 
-  private final Signal arrival = new Signal();
   private long waitingBytes;
   private boolean over;
 
@@ -69,17 +66,17 @@ public abstract class ReplyBuffer<A extends MessageLite> {
     return pages.isEmpty();
   }
 
-  final void add(A reply, Runnable consumed) {
+  final synchronized void add(A reply, Runnable consumed) {
     pages.add(new Page<>(reply, consumed));
     waitingBytes += sizeOf(reply);
-    arrival.wakeAll();
+    notifyAll();
   }
 
   /** Records that no further reply will arrive; {@code why} is null if the call has succeeded. */
-  final void end(@Nullable Failure why) {
+  final synchronized void end(@Nullable Failure why) {
     over = true;
     failure = why == null ? failure : why;
-    arrival.wakeAll();
+    notifyAll();
   }
 
   /** Discards the replies, so that the caller gets a failure instead. */
@@ -147,27 +144,23 @@ public abstract class ReplyBuffer<A extends MessageLite> {
   }
 
   /** Waits until a reply is buffered, or the call has completed or failed. */
-  public final void awaitReply() throws InterruptedException {
-    for (CountDownLatch change = nextChange(); change != null; change = nextChange()) {
-      change.await();
+  public final synchronized void awaitReply() throws InterruptedException {
+    while (pages.isEmpty() && !over) {
+      wait();
     }
   }
 
   /** Like {@link #take()}, but also returns null after this time. */
   public final @Nullable A take(long nanos) throws InterruptedException {
     long start = System.nanoTime();
-    for (CountDownLatch change = nextChange(); change != null; change = nextChange()) {
-      long left = nanos - (System.nanoTime() - start);
-      if (left <= 0 || !change.await(left, TimeUnit.NANOSECONDS)) {
-        break;
+    long left = nanos;
+    synchronized (this) {
+      while (pages.isEmpty() && !over && left > 0) {
+        TimeUnit.NANOSECONDS.timedWait(this, left);
+        left = nanos - (System.nanoTime() - start);
       }
     }
     return poll();
-  }
-
-  /** Returns what the caller must wait for; null if there is a reply or the call is over. */
-  private synchronized @Nullable CountDownLatch nextChange() {
-    return pages.isEmpty() && !over ? arrival.next() : null;
   }
 
   /** Returns why the call failed, once all buffered replies are taken; otherwise null. */
