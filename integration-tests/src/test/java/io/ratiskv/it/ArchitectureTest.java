@@ -17,6 +17,7 @@ import static com.tngtech.archunit.library.GeneralCodingRules.ACCESS_STANDARD_ST
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitAccessTarget;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaCall;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -39,9 +40,11 @@ import java.time.Instant;
 import java.util.Timer;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ForkJoinTask;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
@@ -382,6 +385,31 @@ class ArchitectureTest {
           .because("only DaemonThreads, TaskThread and TaskMonitor pass an Error to Fatal");
 
   @ArchTest
+  static final ArchRule noLibraryOrServerUsesTheCommonPool =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages("io.ratiskv.cli..", "io.ratiskv.testing..")
+          .should(
+              accessTargetWhere(
+                  DescribedPredicate.describe(
+                      "uses the common pool", ArchitectureTest::usesCommonPool)))
+          .because("the application may keep that pool busy");
+
+  @ArchTest
+  static final ArchRule noLibraryWaitsForAPlainFutureOnItsCallersThread =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages(SERVER)
+          .and()
+          .resideOutsideOfPackages("io.ratiskv.cli..", "io.ratiskv.redis..", "io.ratiskv.testing..")
+          // The first only waits, and the second waits on its own thread.
+          .and()
+          .haveNameNotMatching(".*\\.(ClientFuture|BackgroundTask)")
+          .should(accessTargetWhere(isMethod(CompletableFuture.class, "join")))
+          .orShould(accessTargetWhere(isMethod(CompletableFuture.class, "get")))
+          .because("a worker of a ForkJoinPool would run other tasks meanwhile");
+
+  @ArchTest
   static final ArchRule onlyOneTableDividesTheMemory =
       noClasses()
           .that()
@@ -427,6 +455,19 @@ class ArchitectureTest {
     return owner.isEquivalentTo(Executors.class)
         ? !hasFactory || call.getName().contains("Scheduled")
         : owner.isAssignableTo(ExecutorService.class) && call.getName().equals("submit");
+  }
+
+  /** The timeouts of a future pass, because they need only the JDK's timer thread. */
+  private static boolean usesCommonPool(JavaAccess<?> access) {
+    JavaClass owner = access.getTargetOwner();
+    String name = access.getName();
+    if (owner.isAssignableTo(CompletionStage.class)) {
+      return name.matches(".*Async|delayedExecutor|defaultExecutor")
+          && access.getTarget() instanceof CodeUnitAccessTarget method
+          && method.getRawParameterTypes().stream().noneMatch(type(Executor.class));
+    }
+    return owner.isAssignableTo(ForkJoinTask.class)
+        || (owner.getPackageName().startsWith("java.") && name.matches("commonPool|parallel.*"));
   }
 
   private static DescribedPredicate<JavaAccess<?>> isMethod(Class<?> owner, String name) {

@@ -1,12 +1,13 @@
 package io.ratiskv.ratis.server;
 
 import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.runtime.DaemonThreads;
 import io.ratiskv.statemachine.runtime.TaskMonitor;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
@@ -22,6 +23,7 @@ public final class Snapshots {
   static final int IDLE_CHECKS = 4;
 
   private final ClientId clientId = ClientId.randomId();
+  private final Executor waker = DaemonThreads.pool("kv-snapshot-request", 1);
   private final RatisRaft raft;
   private final RaftServer.Division division;
   private final KvStateMachine machine;
@@ -111,8 +113,8 @@ public final class Snapshots {
     var _ =
         TaskMonitor.runAsync(
             () -> {
-              var unusedReply = division.getRaftServer().snapshotManagementAsync(request);
+              var _ = division.getRaftServer().snapshotManagementAsync(request);
             },
-            ForkJoinPool.commonPool());
+            waker);
   }
 }
