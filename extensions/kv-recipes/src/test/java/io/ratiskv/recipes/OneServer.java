@@ -32,8 +32,12 @@ final class OneServer implements AutoCloseable {
             });
   }
 
+  String endpoint() {
+    return member.client().toString();
+  }
+
   KvClientBuilder client() {
-    return KvClient.builder().endpoints(member.client().toString()).timeout(Duration.ofMinutes(1));
+    return KvClient.builder().endpoints(endpoint()).timeout(Duration.ofMinutes(1));
   }
 
   /**
