@@ -5,8 +5,10 @@ import io.ratiskv.client.KvClientBuilder;
 import io.ratiskv.client.LabNetwork;
 import io.ratiskv.client.Tls;
 import io.ratiskv.it.check.History;
+import io.ratiskv.testing.ThreadKind;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * The load of a chaos run: eight clients, each with up to four calls in flight and a timeout of one
  * second. The mix is 56 % append, 8 % put, 3 % put-if-absent, 3 % delete and 30 % get. Six clients
  * know one server and discover the leader through it; two know all servers. Every second client
- * makes blocking calls on several threads, so that its gets overtake its writes.
+ * makes blocking calls on several threads, so that its gets overtake its writes. The seed
+ * determines which of these clients gets which {@link ThreadKind}.
  */
 final class ChaosLoad implements AutoCloseable {
   private static final int CLIENTS = 8;
@@ -54,17 +57,26 @@ final class ChaosLoad implements AutoCloseable {
 
   private volatile boolean stopping;
 
+  /** When a call last succeeded. Guarded by this object, as is the next field. */
+  private long answeredNanos = System.nanoTime();
+
+  private long longestOutageNanos;
+
   ChaosLoad(
       ChaosCluster cluster,
       LabNetwork network,
       History history,
       Coverage coverage,
-      StatusWatch watch) {
+      StatusWatch watch,
+      long seed) {
+    List<ThreadKind> kinds = new ArrayList<>(List.of(ThreadKind.values()));
+    Collections.shuffle(kinds, new Random(seed));
     List<String> ids = cluster.ids();
     for (int i = 0; i < CLIENTS; i++) {
       List<String> known = i < PINNED ? List.of(ids.get(i % ids.size())) : ids;
       KvClient kv = network.carryPatiently(builder(cluster, known)).timeout(TIMEOUT).build();
-      clients.add(new ChaosClient(i, kv, /* blocks= */ i % 2 == 1, history, coverage, watch));
+      var threads = i % 2 == 1 ? kinds.get(i / 2).open(CALLS_EACH) : null;
+      clients.add(new ChaosClient(i, kv, threads, history, coverage, watch));
     }
   }
 
@@ -121,7 +133,7 @@ final class ChaosLoad implements AutoCloseable {
 
   private void after(ChaosClient.Ended ended, ChaosClient client, Random random) {
     if (ended.ok()) {
-      answered.incrementAndGet();
+      recordAnswer();
     } else {
       running.register();
       var _ =
@@ -136,6 +148,22 @@ final class ChaosLoad implements AutoCloseable {
     }
     int pause = ended.ok() ? random.nextInt(MAX_PAUSE_MILLIS) : FAILED_PAUSE_MILLIS;
     var _ = timer.schedule(() -> next(client, random), pause, TimeUnit.MILLISECONDS);
+  }
+
+  private synchronized void recordAnswer() {
+    long now = System.nanoTime();
+    longestOutageNanos = Math.max(longestOutageNanos, now - answeredNanos);
+    answeredNanos = now;
+    answered.incrementAndGet();
+  }
+
+  /** Returns the longest time between two successful calls of any clients. */
+  synchronized Duration longestOutage() {
+    return Duration.ofNanos(longestOutageNanos);
+  }
+
+  long failedResolves() {
+    return clients.stream().mapToLong(ChaosClient::failedResolves).sum();
   }
 
   /** Returns the number of successful calls so far. */

@@ -145,7 +145,7 @@ final class ChaosRun {
     AbandonedSession.shortenTtl(cluster);
     warmUp(cluster);
     try (StatusWatch watch = new StatusWatch(cluster, coverage);
-        ChaosLoad load = new ChaosLoad(cluster, network, history, coverage, watch);
+        ChaosLoad load = new ChaosLoad(cluster, network, history, coverage, watch, seed);
         ChaosBackup backup = new ChaosBackup(cluster);
         Transfers transfers = new Transfers(cluster, network, coverage);
         Leaseholders leaseholders = new Leaseholders(cluster, network, coverage)) {
@@ -161,10 +161,12 @@ final class ChaosRun {
       judgement.requireProgress();
       load.stop(Eventually.TIMEOUT);
       answered = load.answered();
+      LOG.warn(
+          "{}: the longest outage lasted {} ms", target.name(), load.longestOutage().toMillis());
       judge(transfers, judgement);
       leaseholders.judge().forEach(judgement::add);
       judgement.readAll(load.keys().used());
-      judgement.judgeHistory();
+      judgement.judgeHistory(load.failedResolves());
       backup.verify(/* allowsGaps= */ target.name().equals(ProcessTargets.disks().name()));
       cluster.awaitWhole();
       awaitExpiry(cluster);

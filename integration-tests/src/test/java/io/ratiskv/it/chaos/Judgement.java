@@ -24,7 +24,7 @@ final class Judgement {
   /** How long a write through each server may take after the last fault is healed. */
   private static final Duration PROGRESS_TIME = Duration.ofSeconds(15);
 
-  private static final double MAX_UNKNOWN = 0.02;
+  private static final double MAX_FAILED_RESOLVES = 0.02;
 
   private final ChaosCluster cluster;
   private final History history;
@@ -80,21 +80,20 @@ final class Judgement {
             r -> Output.read(r.found(), r.found() ? r.valueAsString() : "", r.version()));
   }
 
-  /** Checks that the history is linearizable and has few unknown outcomes. */
-  void judgeHistory() {
+  /**
+   * Checks that the history is linearizable, and that few resolves have failed. The writes that the
+   * clients leave unresolved on purpose do not count, because they only show how long outages were.
+   */
+  void judgeHistory(long failedResolves) {
     List<Operation> all = history.operations();
     HistoryReport report = HistoryReport.of(all, ChaosKeys::isAppendOnly);
     // First, because a failure lists only some of the problems.
     problems.addAll(0, report.problems());
     evidence = report.evidence();
-    long unknown = all.stream().filter(Judgement::isUnknown).count();
-    if (unknown > MAX_UNKNOWN * all.size()) {
-      addGap(unknown + " of " + all.size() + " operations stayed unknown, which is too many");
+    if (failedResolves > MAX_FAILED_RESOLVES * all.size()) {
+      addGap(
+          failedResolves + " resolves failed in " + all.size() + " operations, which is too many");
     }
-  }
-
-  private static boolean isUnknown(Operation operation) {
-    return operation.status() == Operation.Status.INFO && operation.kind() != Operation.Kind.GET;
   }
 
   /** Records a violation, a stall or another fault. */

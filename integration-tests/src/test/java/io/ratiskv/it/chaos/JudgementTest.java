@@ -12,13 +12,22 @@ class JudgementTest {
   private final Judgement judgement = new Judgement(/* cluster= */ null, history);
 
   @Test
-  void aRunWithTooManyUnknownOutcomesIsInconclusiveAndDoesNotPass() {
-    var unusedPending = history.put(0, "k", "v");
+  void aRunWithTooManyFailedResolvesIsInconclusiveAndDoesNotPass() {
+    var _ = history.put(0, "k", "v");
 
-    judgement.judgeHistory();
+    judgement.judgeHistory(1);
 
     assertThat(judgement.isInconclusive()).isTrue();
     assertThat(judgement.problems()).hasSize(1);
+  }
+
+  @Test
+  void writesThatAreLeftUnresolvedOnPurposeDoNotMakeARunInconclusive() {
+    history.put(0, "k", "v").info();
+
+    judgement.judgeHistory(0);
+
+    assertThat(judgement.problems()).isEmpty();
   }
 
   @Test
@@ -26,7 +35,7 @@ class JudgementTest {
     judgement.addGap("void");
     history.get(0, "k").sync(() -> "never written", value -> Output.read(true, value, 1));
 
-    judgement.judgeHistory();
+    judgement.judgeHistory(0);
 
     assertThat(judgement.isInconclusive()).isFalse();
     assertThat(judgement.evidence()).contains("never written");

@@ -43,7 +43,7 @@ final class Leaseholders implements AutoCloseable {
   private final ChaosCluster cluster;
   private final Coverage coverage;
   private final List<KvClient> clients = new ArrayList<>();
-  private final List<Thread> threads = new ArrayList<>();
+  private final ClientLoops loops = new ClientLoops();
   private final Queue<String> problems = new ConcurrentLinkedQueue<>();
 
   /** The clients that may still hold the key. Guarded by this. */
@@ -69,13 +69,7 @@ final class Leaseholders implements AutoCloseable {
   }
 
   void start(long seed) {
-    for (int i = 0; i < CLIENTS; i++) {
-      int client = i;
-      Thread thread =
-          new Thread(() -> run(client, new Random(seed + client)), "leaseholder-" + client);
-      threads.add(thread);
-      thread.start();
-    }
+    loops.start("leaseholder", CLIENTS, seed, this::run);
   }
 
   private void run(int client, Random random) {
@@ -157,12 +151,7 @@ final class Leaseholders implements AutoCloseable {
    */
   List<String> judge() throws InterruptedException {
     stopping = true;
-    for (Thread thread : threads) {
-      thread.join(Eventually.TIMEOUT.toMillis());
-      if (thread.isAlive()) {
-        throw new AssertionError("a call of " + thread.getName() + " never ended");
-      }
-    }
+    loops.awaitEnd();
     try (KvClient kv =
         ChaosLoad.builder(cluster, cluster.ids()).timeout(Eventually.TIMEOUT).build()) {
       Eventually.until("all that had to expire is gone", () -> kv.count(KeyRange.prefix(ALL)) == 0);

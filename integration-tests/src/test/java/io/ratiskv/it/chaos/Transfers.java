@@ -50,7 +50,7 @@ final class Transfers implements AutoCloseable {
   private final Coverage coverage;
   private final TransactionHistory history = new TransactionHistory();
   private final List<KvClient> clients = new ArrayList<>();
-  private final List<Thread> threads = new ArrayList<>();
+  private final ClientLoops loops = new ClientLoops();
   private final Queue<String> problems = new ConcurrentLinkedQueue<>();
   private volatile boolean stopping;
 
@@ -67,13 +67,7 @@ final class Transfers implements AutoCloseable {
   }
 
   void start(long seed) {
-    for (int i = 0; i < CLIENTS; i++) {
-      int client = i;
-      Thread thread =
-          new Thread(() -> run(client, new Random(seed + client)), "transfers-" + client);
-      threads.add(thread);
-      thread.start();
-    }
+    loops.start("transfers", CLIENTS, seed, this::run);
   }
 
   private void run(int client, Random random) {
@@ -192,12 +186,7 @@ final class Transfers implements AutoCloseable {
   /** Stops the clients, reads all keys of the healed cluster, and returns the problems found. */
   List<String> judge() throws InterruptedException {
     stopping = true;
-    for (Thread thread : threads) {
-      thread.join(Eventually.TIMEOUT.toMillis());
-      if (thread.isAlive()) {
-        throw new AssertionError("a call of " + thread.getName() + " never ended");
-      }
-    }
+    loops.awaitEnd();
     try (KvClient kv =
         ChaosLoad.builder(cluster, cluster.ids()).timeout(Eventually.TIMEOUT).build()) {
       scan(kv, ALL);
