@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ForkJoinWorkerThread;
 import java.util.concurrent.TimeUnit;
 
@@ -27,26 +26,42 @@ final class MemberThreads {
   /** The number of open members. Guarded by the class lock. */
   private static int members;
 
-  static {
-    // CompletableFuture starts its delay thread on first use and never stops it. If a member's
-    // thread started it, it would retain the application's class loader, so start it from the
-    // common pool.
-    CompletableFuture<Void> start = new CompletableFuture<>();
-    var _ =
-        start.thenRunAsync(() -> {}, CompletableFuture.delayedExecutor(1, TimeUnit.NANOSECONDS));
-    start.completeAsync(() -> null, ForkJoinPool.commonPool());
-  }
-
   private MemberThreads() {}
 
   /**
    * Registers a member and creates its thread. The member must call {@link #leave} exactly once.
    */
   static synchronized Thread join(String name, Runnable task) {
-    members++;
+    if (members++ == 0) {
+      startJdkTimer();
+    }
     Thread thread = new Thread(GROUP, task, name);
     thread.setDaemon(true);
     return thread;
+  }
+
+  /**
+   * The JDK starts the thread for the timeouts of futures on first use, and never stops it. It
+   * would inherit the group and the class loader of a member's thread, and so retain the
+   * application.
+   */
+  private static void startJdkTimer() {
+    ThreadGroup root = GROUP;
+    while (root.getParent() != null) {
+      root = root.getParent();
+    }
+    Thread starter =
+        Thread.ofPlatform()
+            .group(root)
+            .inheritInheritableThreadLocals(false)
+            .start(() -> {
+              var _ = new CompletableFuture<>().orTimeout(0, TimeUnit.NANOSECONDS);
+            });
+    try {
+      starter.join();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   /**

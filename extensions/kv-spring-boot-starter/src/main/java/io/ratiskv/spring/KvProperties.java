@@ -21,8 +21,8 @@ import org.springframework.util.unit.DataSize;
  * @param cluster Name of the cluster. Servers of another cluster are rejected.
  * @param timeout Timeout of each call.
  * @param closeTimeout How long the application waits for pending calls at shutdown.
- * @param maxPendingOperations Maximum number of pending calls. Further calls fail immediately.
- * @param maxPendingBytes Maximum size of the keys and values in pending calls.
+ * @param maxPendingOperations Maximum number of pending asynchronous calls. Further ones fail.
+ * @param maxPendingBytes Maximum size of the keys and values in pending asynchronous calls.
  * @param healthKey Key that the health check reads. It does not need to exist, but the client must
  *     have permission to read it.
  * @param tls Files for TLS. Without them, the client uses plaintext.

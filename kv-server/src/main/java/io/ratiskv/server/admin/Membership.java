@@ -14,6 +14,7 @@ import io.ratiskv.ratis.server.AdminFailures;
 import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.server.config.Member;
 import io.ratiskv.server.config.RatisMapping;
+import io.ratiskv.service.commit.Background;
 import io.ratiskv.statemachine.core.Reply;
 import io.ratiskv.statemachine.runtime.TaskMonitor;
 import java.time.Duration;
@@ -59,7 +60,7 @@ public record Membership(
   private static final int CONFIRMATIONS = 5;
 
   private static final Executor LATER =
-      CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
+      CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS, Background.THREADS);
 
   /** Returns the current members. The read is linearizable. */
   CompletableFuture<MemberList> list() {
