@@ -7,9 +7,11 @@ import static io.ratiskv.client.Messages.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.client.internal.stream.ScanTurns;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Batch;
 import io.ratiskv.protocol.v1.Operation;
+import io.ratiskv.protocol.v1.ScanReply;
 import io.ratiskv.testing.Slow;
 import io.ratiskv.testing.ThreadKind;
 import java.time.Duration;
@@ -173,6 +175,26 @@ class ManyThreadsTest {
     stream.reply(applied(stream.takeBatch(), 11));
 
     assertThat(result(inCallback).version()).isEqualTo(11);
+  }
+
+  @Test
+  void scansBeyondTheLimitStartInCallOrderWhenOthersGetAReplyOrEnd() {
+    transport.lead(kv);
+    List<CompletableFuture<Long>> counts =
+        IntStream.range(0, ScanTurns.MAX_STARTING + 3)
+            .mapToObj(i -> kv.async().count(KeyRange.prefix(i + "/")))
+            .toList();
+    var started = Stream.generate(transport::nextScan).limit(ScanTurns.MAX_STARTING).toList();
+    counts.get(ScanTurns.MAX_STARTING).cancel(false);
+    transport.assertNoScan();
+
+    started.getFirst().reply(ScanReply.newBuilder().setCount(1).build());
+    assertThat(transport.nextScan().take().getFrom().toStringUtf8())
+        .isEqualTo(ScanTurns.MAX_STARTING + 1 + "/");
+    transport.assertNoScan();
+    counts.get(1).cancel(false);
+    assertThat(transport.nextScan().take().getFrom().toStringUtf8())
+        .isEqualTo(ScanTurns.MAX_STARTING + 2 + "/");
   }
 
   /** A search of the pending calls for each would take minutes. */
