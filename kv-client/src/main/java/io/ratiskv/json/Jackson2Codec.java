@@ -9,43 +9,66 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import io.ratiskv.client.Codec;
+import io.ratiskv.internal.KeyEncoding;
 import java.io.IOException;
+import java.util.stream.Stream;
 
 /**
  * Stores objects as JSON in UTF-8, with Jackson 2. A value is read back as the mapper itself would
- * read it, including the properties of subclasses. An {@linkplain #encodeUpdate update} keeps the
- * stored properties that the mapper does not know. Thread-safe.
+ * read it, including the properties of subclasses, except that a time keeps its offset and region.
+ * An {@linkplain #encodeUpdate update} keeps the stored properties that the mapper does not know.
+ *
+ * <p>Thread-safe. Create a codec once and keep it, because it copies the mapper.
  *
  * @param <T> the type of the objects
  */
 public final class Jackson2Codec<T> implements Codec<T> {
-  private final JavaType type;
-  private final ObjectReader reader;
-  private final ObjectWriter declaredWriter;
-  private final ObjectWriter writer;
-  private final JsonUpdates<T> updates;
-  private final JsonForms<T> forms =
-      new JsonForms<>(this::asDeclared, this::asActual, this::decode, this::decodeLeniently);
+  private static final DeserializationFeature[] LENIENT_ENUMS = {
+    DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_AS_NULL,
+    DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_USING_DEFAULT_VALUE
+  };
 
-  private Jackson2Codec(ObjectMapper mapper, JavaType type) {
+  private final JavaType type;
+
+  /** Writes as the application's mapper does, so that a key finds the entry stored under it. */
+  private final JsonForms<T> keys;
+
+  private final JsonForms<T> values;
+  private final JsonUpdates<T> updates;
+
+  private Jackson2Codec(ObjectMapper original, JavaType type) {
+    ObjectMapper mapper = Jackson2Times.keepingZones(original);
     this.type = type;
-    this.reader = mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
-    this.declaredWriter = hasElements() ? isolatedWriter(mapper, type) : mapper.writerFor(type);
-    this.writer = mapper.writer();
-    this.updates = new JsonUpdates<>(this, () -> new Jackson2Trees(mapper, type));
+    this.keys = formsOf(original);
+    this.values = formsOf(mapper);
+    ObjectReader strictEnums = readerOf(mapper).withoutFeatures(LENIENT_ENUMS);
+    this.updates =
+        new JsonUpdates<>(
+            this,
+            Stream.of(LENIENT_ENUMS).anyMatch(mapper::isEnabled)
+                ? bytes -> read(strictEnums, bytes)
+                : null,
+            () -> new Jackson2Trees(mapper, type));
   }
 
-  /**
-   * Returns a writer that bypasses the mapper's serializer cache. A cached serializer would drop
-   * the properties of subclasses wherever the mapper later writes this container type.
-   */
-  private static ObjectWriter isolatedWriter(ObjectMapper mapper, JavaType type) {
-    try {
-      return mapper.copy().writerFor(type);
-    } catch (IllegalStateException e) {
-      // The mapper is a subclass that does not support copy().
-      return mapper.writer().forType(type);
-    }
+  private JsonForms<T> formsOf(ObjectMapper mapper) {
+    ObjectReader reader = readerOf(mapper);
+    ObjectReader lenientReader = reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+    // The mapper would cache this writer's serializer for a container type, and then drop the
+    // properties of subclasses wherever it writes that type.
+    ObjectWriter declaredWriter =
+        (hasElements() ? Jackson2Copy.of(mapper) : mapper).writerFor(type);
+    ObjectWriter writer = mapper.writer();
+    return new JsonForms<>(
+        value -> type.hasRawClass(value.getClass()) && !hasElements(),
+        value -> write(declaredWriter, value),
+        value -> asActual(writer, value),
+        bytes -> read(reader, bytes),
+        bytes -> read(lenientReader, bytes));
+  }
+
+  private ObjectReader readerOf(ObjectMapper mapper) {
+    return mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
   }
 
   private boolean hasElements() {
@@ -64,8 +87,8 @@ public final class Jackson2Codec<T> implements Codec<T> {
 
   @Override
   public byte[] encode(T value) {
-    boolean isExact = type.hasRawClass(requireNonNull(value, "value").getClass()) && !hasElements();
-    return isExact ? asDeclared(value) : forms.write(value);
+    boolean isKey = KeyEncoding.isActive();
+    return (isKey ? keys : values).write(requireNonNull(value, "value"), isKey);
   }
 
   @Override
@@ -73,12 +96,8 @@ public final class Jackson2Codec<T> implements Codec<T> {
     return updates.encode(value, stored);
   }
 
-  private byte[] asDeclared(T value) {
-    return write(declaredWriter, value);
-  }
-
   /** Writes a value as its runtime class, keeping the type arguments, which determine type IDs. */
-  private byte[] asActual(T value) {
+  private byte[] asActual(ObjectWriter writer, T value) {
     if (hasElements()) {
       return write(writer.forType(type), value);
     }
@@ -100,11 +119,7 @@ public final class Jackson2Codec<T> implements Codec<T> {
 
   @Override
   public T decode(byte[] bytes) {
-    return read(reader, bytes);
-  }
-
-  private T decodeLeniently(byte[] bytes) {
-    return read(reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES), bytes);
+    return values.reader().apply(bytes);
   }
 
   private T read(ObjectReader with, byte[] bytes) {

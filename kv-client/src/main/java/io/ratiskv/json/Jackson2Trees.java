@@ -18,6 +18,7 @@ import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.DeserializationProblemHandler;
 import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.AnnotationIntrospectorPair;
+import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.util.RawValue;
 import java.io.ByteArrayOutputStream;
@@ -25,6 +26,8 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Inspects JSON with Jackson 2. Expensive to create, because it copies the mapper. */
@@ -32,11 +35,12 @@ final class Jackson2Trees implements JsonTrees {
   /** Has none of the application's settings, which could change a tree. */
   private static final ObjectMapper PLAIN = new ObjectMapper().registerModule(numbersAsWritten());
 
+  private final Set<String> ignoredNames = ConcurrentHashMap.newKeySet();
   private final ObjectReader reader;
   private final ObjectWriter writer;
 
   Jackson2Trees(ObjectMapper mapper, JavaType type) {
-    this.reader = reportingAllUnknown(mapper).readerFor(type);
+    this.reader = reportingAllUnknown(mapper, ignoredNames).readerFor(type);
     this.writer = mapper.writer();
   }
 
@@ -47,18 +51,14 @@ final class Jackson2Trees implements JsonTrees {
   }
 
   /** Returns a mapper without {@code ignoreUnknown}, which would bypass a problem handler. */
-  private static ObjectMapper reportingAllUnknown(ObjectMapper mapper) {
+  private static ObjectMapper reportingAllUnknown(ObjectMapper mapper, Set<String> ignoredNames) {
     var module =
         new SimpleModule(Jackson2Trees.class.getName())
-            .setDeserializerModifier(new ReportInClasses());
-    DeserializationConfig config = mapper.getDeserializationConfig();
-    var annotations = new ReportInProperties(config.getAnnotationIntrospector());
-    try {
-      return mapper.copy().registerModule(module).setAnnotationIntrospector(annotations);
-    } catch (IllegalStateException e) {
-      // The mapper is a subclass that does not support copy().
-      return mapper;
-    }
+            .setDeserializerModifier(new ReportInClasses(ignoredNames));
+    return Jackson2Copy.of(mapper)
+        .registerModule(module)
+        .setAnnotationIntrospector(
+            new ReportInProperties(mapper.getDeserializationConfig(), ignoredNames));
   }
 
   @Override
@@ -107,6 +107,11 @@ final class Jackson2Trees implements JsonTrees {
     return unknown;
   }
 
+  @Override
+  public boolean ignores(String name) {
+    return ignoredNames.contains(name);
+  }
+
   private static final class NumberAsWritten extends JsonDeserializer<Object> {
     @Override
     public Object deserialize(JsonParser parser, DeserializationContext context)
@@ -117,9 +122,20 @@ final class Jackson2Trees implements JsonTrees {
 
   @SuppressWarnings("serial") // Serializable only by inheritance.
   private static final class ReportInClasses extends BeanDeserializerModifier {
+    private final Set<String> ignoredNames;
+
+    ReportInClasses(Set<String> ignoredNames) {
+      this.ignoredNames = ignoredNames;
+    }
+
     @Override
     public BeanDeserializerBuilder updateBuilder(
         DeserializationConfig config, BeanDescription bean, BeanDeserializerBuilder builder) {
+      ignoredNames.addAll(bean.getIgnoredPropertyNames());
+      bean.findProperties().stream()
+          .map(BeanPropertyDefinition::getName)
+          .filter(builder::hasIgnorable)
+          .forEach(ignoredNames::add);
       builder.setIgnoreUnknownProperties(false);
       return builder;
     }
@@ -127,8 +143,21 @@ final class Jackson2Trees implements JsonTrees {
 
   @SuppressWarnings("serial") // Serializable only by inheritance.
   private static final class ReportInProperties extends AnnotationIntrospectorPair {
-    ReportInProperties(AnnotationIntrospector original) {
-      super(original, AnnotationIntrospector.nopInstance());
+    private final Set<String> ignoredNames;
+    private final MapperConfig<?> config;
+
+    ReportInProperties(MapperConfig<?> config, Set<String> ignoredNames) {
+      super(config.getAnnotationIntrospector(), AnnotationIntrospector.nopInstance());
+      this.ignoredNames = ignoredNames;
+      this.config = config;
+    }
+
+    /** Jackson asks this of every class and property, even if it has a custom deserializer. */
+    @Override
+    public @Nullable Object findDeserializer(Annotated member) {
+      ignoredNames.addAll(
+          findPropertyIgnoralByName(config, member).findIgnoredForDeserialization());
+      return super.findDeserializer(member);
     }
 
     @Override

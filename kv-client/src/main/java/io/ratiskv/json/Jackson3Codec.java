@@ -3,6 +3,8 @@ package io.ratiskv.json;
 import static java.util.Objects.requireNonNull;
 
 import io.ratiskv.client.Codec;
+import io.ratiskv.internal.KeyEncoding;
+import java.util.stream.Stream;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.DeserializationFeature;
@@ -10,37 +12,64 @@ import tools.jackson.databind.JavaType;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
+import tools.jackson.databind.cfg.EnumFeature;
 
 /**
  * Stores objects as JSON in UTF-8, with Jackson 3. A value is read back as the mapper itself would
- * read it, including the properties of subclasses. An {@linkplain #encodeUpdate update} keeps the
- * stored properties that the mapper does not know. Thread-safe.
+ * read it, including the properties of subclasses, except that a time keeps its offset and region.
+ * An {@linkplain #encodeUpdate update} keeps the stored properties that the mapper does not know.
+ *
+ * <p>Thread-safe. Create a codec once and keep it, because it copies the mapper.
  *
  * @param <T> the type of the objects
  */
 public final class Jackson3Codec<T> implements Codec<T> {
-  private final JavaType type;
-  private final ObjectReader reader;
-  private final ObjectWriter declaredWriter;
-  private final ObjectWriter writer;
-  private final JsonUpdates<T> updates;
-  private final JsonForms<T> forms =
-      new JsonForms<>(this::asDeclared, this::asActual, this::decode, this::decodeLeniently);
+  private static final EnumFeature[] LENIENT_ENUMS = {
+    EnumFeature.READ_UNKNOWN_ENUM_VALUES_AS_NULL,
+    EnumFeature.READ_UNKNOWN_ENUM_VALUES_USING_DEFAULT_VALUE
+  };
 
-  private Jackson3Codec(ObjectMapper mapper, JavaType type) {
+  private final JavaType type;
+
+  /** Writes as the application's mapper does, so that a key finds the entry stored under it. */
+  private final JsonForms<T> keys;
+
+  private final JsonForms<T> values;
+  private final JsonUpdates<T> updates;
+
+  private Jackson3Codec(ObjectMapper original, JavaType type) {
+    ObjectMapper mapper = Jackson3Times.keepingZones(original);
     this.type = type;
-    this.reader = mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
-    this.declaredWriter = hasElements() ? isolatedWriter(mapper, type) : mapper.writerFor(type);
-    this.writer = mapper.writer();
-    this.updates = new JsonUpdates<>(this, () -> new Jackson3Trees(mapper, type));
+    this.keys = formsOf(original);
+    this.values = formsOf(mapper);
+    ObjectReader strictEnums = readerOf(mapper).withoutFeatures(LENIENT_ENUMS);
+    this.updates =
+        new JsonUpdates<>(
+            this,
+            Stream.of(LENIENT_ENUMS).anyMatch(mapper::isEnabled)
+                ? bytes -> read(strictEnums, bytes)
+                : null,
+            () -> new Jackson3Trees(mapper, type));
   }
 
-  /**
-   * Returns a writer that bypasses the mapper's serializer cache. A cached serializer would drop
-   * the properties of subclasses wherever the mapper later writes this container type.
-   */
-  private static ObjectWriter isolatedWriter(ObjectMapper mapper, JavaType type) {
-    return mapper.rebuild().build().writerFor(type);
+  private JsonForms<T> formsOf(ObjectMapper mapper) {
+    ObjectReader reader = readerOf(mapper);
+    ObjectReader lenientReader = reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+    // The mapper would cache this writer's serializer for a container type, and then drop the
+    // properties of subclasses wherever it writes that type.
+    ObjectWriter declaredWriter =
+        (hasElements() ? mapper.rebuild().build() : mapper).writerFor(type);
+    ObjectWriter writer = mapper.writer();
+    return new JsonForms<>(
+        value -> type.hasRawClass(value.getClass()) && !hasElements(),
+        value -> write(declaredWriter, value),
+        value -> asActual(writer, value),
+        bytes -> read(reader, bytes),
+        bytes -> read(lenientReader, bytes));
+  }
+
+  private ObjectReader readerOf(ObjectMapper mapper) {
+    return mapper.readerFor(type).with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
   }
 
   private boolean hasElements() {
@@ -59,8 +88,8 @@ public final class Jackson3Codec<T> implements Codec<T> {
 
   @Override
   public byte[] encode(T value) {
-    boolean isExact = type.hasRawClass(requireNonNull(value, "value").getClass()) && !hasElements();
-    return isExact ? asDeclared(value) : forms.write(value);
+    boolean isKey = KeyEncoding.isActive();
+    return (isKey ? keys : values).write(requireNonNull(value, "value"), isKey);
   }
 
   @Override
@@ -68,12 +97,8 @@ public final class Jackson3Codec<T> implements Codec<T> {
     return updates.encode(value, stored);
   }
 
-  private byte[] asDeclared(T value) {
-    return write(declaredWriter, value);
-  }
-
   /** Writes a value as its runtime class, keeping the type arguments, which determine type IDs. */
-  private byte[] asActual(T value) {
+  private byte[] asActual(ObjectWriter writer, T value) {
     if (hasElements()) {
       return write(writer.forType(type), value);
     }
@@ -98,11 +123,7 @@ public final class Jackson3Codec<T> implements Codec<T> {
 
   @Override
   public T decode(byte[] bytes) {
-    return read(reader, bytes);
-  }
-
-  private T decodeLeniently(byte[] bytes) {
-    return read(reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES), bytes);
+    return values.reader().apply(bytes);
   }
 
   private T read(ObjectReader with, byte[] bytes) {

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.JsonParser;
@@ -22,6 +24,7 @@ import tools.jackson.databind.deser.DeserializationProblemHandler;
 import tools.jackson.databind.deser.ValueDeserializerModifier;
 import tools.jackson.databind.introspect.Annotated;
 import tools.jackson.databind.introspect.AnnotationIntrospectorPair;
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.util.RawValue;
@@ -32,11 +35,12 @@ final class Jackson3Trees implements JsonTrees {
   private static final ObjectMapper PLAIN =
       JsonMapper.builder().addModule(numbersAsWritten()).build();
 
+  private final Set<String> ignoredNames = ConcurrentHashMap.newKeySet();
   private final ObjectReader reader;
   private final ObjectWriter writer;
 
   Jackson3Trees(ObjectMapper mapper, JavaType type) {
-    this.reader = reportingAllUnknown(mapper).readerFor(type);
+    this.reader = reportingAllUnknown(mapper, ignoredNames).readerFor(type);
     this.writer = mapper.writer();
   }
 
@@ -47,13 +51,14 @@ final class Jackson3Trees implements JsonTrees {
   }
 
   /** Returns a mapper without {@code ignoreUnknown}, which would bypass a problem handler. */
-  private static ObjectMapper reportingAllUnknown(ObjectMapper mapper) {
+  private static ObjectMapper reportingAllUnknown(ObjectMapper mapper, Set<String> ignoredNames) {
     var module =
         new SimpleModule(Jackson3Trees.class.getName())
-            .setDeserializerModifier(new ReportInClasses());
+            .setDeserializerModifier(new ReportInClasses(ignoredNames));
     var builder = mapper.rebuild().addModule(module);
     return builder
-        .annotationIntrospector(new ReportInProperties(builder.annotationIntrospector()))
+        .annotationIntrospector(
+            new ReportInProperties(builder.annotationIntrospector(), ignoredNames))
         .build();
   }
 
@@ -94,6 +99,11 @@ final class Jackson3Trees implements JsonTrees {
     return unknown;
   }
 
+  @Override
+  public boolean ignores(String name) {
+    return ignoredNames.contains(name);
+  }
+
   private static final class NumberAsWritten extends ValueDeserializer<Object> {
     @Override
     public Object deserialize(JsonParser parser, DeserializationContext context) {
@@ -103,11 +113,22 @@ final class Jackson3Trees implements JsonTrees {
 
   @SuppressWarnings("serial") // Serializable only by inheritance.
   private static final class ReportInClasses extends ValueDeserializerModifier {
+    private final Set<String> ignoredNames;
+
+    ReportInClasses(Set<String> ignoredNames) {
+      this.ignoredNames = ignoredNames;
+    }
+
     @Override
     public BeanDeserializerBuilder updateBuilder(
         DeserializationConfig config,
         BeanDescription.Supplier bean,
         BeanDeserializerBuilder builder) {
+      ignoredNames.addAll(bean.get().getIgnoredPropertyNames());
+      bean.get().findProperties().stream()
+          .map(BeanPropertyDefinition::getName)
+          .filter(builder::hasIgnorable)
+          .forEach(ignoredNames::add);
       builder.setIgnoreUnknownProperties(false);
       return builder;
     }
@@ -115,8 +136,19 @@ final class Jackson3Trees implements JsonTrees {
 
   @SuppressWarnings("serial") // Serializable only by inheritance.
   private static final class ReportInProperties extends AnnotationIntrospectorPair {
-    ReportInProperties(AnnotationIntrospector original) {
+    private final Set<String> ignoredNames;
+
+    ReportInProperties(AnnotationIntrospector original, Set<String> ignoredNames) {
       super(original, AnnotationIntrospector.nopInstance());
+      this.ignoredNames = ignoredNames;
+    }
+
+    /** Jackson asks this of every class and property, even if it has a custom deserializer. */
+    @Override
+    public @Nullable Object findDeserializer(MapperConfig<?> config, Annotated member) {
+      ignoredNames.addAll(
+          findPropertyIgnoralByName(config, member).findIgnoredForDeserialization());
+      return super.findDeserializer(config, member);
     }
 
     @Override

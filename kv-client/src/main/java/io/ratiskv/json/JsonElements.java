@@ -2,6 +2,7 @@ package io.ratiskv.json;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,11 +32,18 @@ final class JsonElements {
         : tree instanceof List<?> array ? array : List.of();
   }
 
+  static boolean isContainer(@Nullable Object tree) {
+    return tree instanceof Map || tree instanceof List;
+  }
+
+  @SuppressWarnings("unchecked") // The maps of a tree accept anything.
+  static Map<Object, @Nullable Object> writable(Map<?, ?> object) {
+    return (Map<Object, @Nullable Object>) object;
+  }
+
   /** Returns whether an array has the form in which Jackson pairs a type ID with a value. */
   static boolean isTypeWrapper(List<?> array) {
-    return array.size() == 2
-        && array.get(0) instanceof String
-        && (array.get(1) instanceof Map || array.get(1) instanceof List);
+    return array.size() == 2 && array.get(0) instanceof String && isContainer(array.get(1));
   }
 
   /**
@@ -43,11 +52,14 @@ final class JsonElements {
    * @return the elements of the first array that have no partner
    */
   static List<@Nullable Object> matchUnchanged(
-      List<?> first, List<?> second, BiConsumer<@Nullable Object, @Nullable Object> pairs) {
-    Map<@Nullable Object, Deque<Integer>> places = placesOf(second);
+      JsonContents contents,
+      List<?> first,
+      List<?> second,
+      BiConsumer<@Nullable Object, @Nullable Object> pairs) {
+    Map<Integer, Deque<Integer>> places = placesOf(second.stream().map(contents::idOf).toList());
     List<@Nullable Object> missing = new ArrayList<>();
     for (Object element : first) {
-      Deque<Integer> equal = places.get(element);
+      Deque<Integer> equal = places.get(contents.idOf(element));
       if (equal == null || equal.isEmpty()) {
         missing.add(element);
       } else {
@@ -60,27 +72,36 @@ final class JsonElements {
   /**
    * Pairs stored elements with their form after decoding and encoding, which can add, drop and
    * convert properties. So it compares only the properties whose values, over the whole array, are
-   * the same on both sides. It omits the elements that these do not tell apart.
+   * the same on both sides. A stored element that these do not identify is paired with null.
    */
   static void matchDecoded(
       List<?> stored, List<?> known, BiConsumer<@Nullable Object, @Nullable Object> pairs) {
+    List<List<Leaf>> storedLeaves = stored.stream().map(JsonElements::leavesOf).toList();
+    List<List<Leaf>> knownLeaves = known.stream().map(JsonElements::leavesOf).toList();
     Map<Leaf, Integer> surplus = new HashMap<>();
-    count(stored, "", 1, surplus);
-    count(known, "", -1, surplus);
+    storedLeaves.forEach(leaves -> leaves.forEach(leaf -> surplus.merge(leaf, 1, Integer::sum)));
+    knownLeaves.forEach(leaves -> leaves.forEach(leaf -> surplus.merge(leaf, -1, Integer::sum)));
     Set<String> converted = new HashSet<>();
     surplus.forEach((leaf, count) -> {
       if (count != 0) {
         converted.add(leaf.path());
       }
     });
-    Map<@Nullable Object, Deque<Integer>> places = placesOf(stableParts(known, converted));
+    JsonContents contents = new JsonContents();
+    Function<List<Leaf>, String> stablePart =
+        leaves ->
+            Arrays.toString(
+                leaves.stream()
+                    .filter(leaf -> !converted.contains(leaf.path()))
+                    .mapToLong(leaf -> contents.idOf(leaf.path(), leaf.value()))
+                    .sorted()
+                    .toArray());
+    Map<String, Deque<Integer>> places = placesOf(knownLeaves.stream().map(stablePart).toList());
     places.values().removeIf(alike -> !areEqual(known, alike));
-    List<Map<Leaf, Integer>> storedParts = stableParts(stored, converted);
     for (int i = 0; i < stored.size(); i++) {
-      Deque<Integer> alike = places.get(storedParts.get(i));
-      if (alike != null && !alike.isEmpty()) {
-        pairs.accept(stored.get(i), known.get(alike.remove()));
-      }
+      Deque<Integer> alike = places.get(stablePart.apply(storedLeaves.get(i)));
+      pairs.accept(
+          stored.get(i), alike == null || alike.isEmpty() ? null : known.get(alike.remove()));
     }
   }
 
@@ -89,32 +110,27 @@ final class JsonElements {
     return places.stream().allMatch(place -> Objects.equals(first, elements.get(place)));
   }
 
-  private static Map<@Nullable Object, Deque<Integer>> placesOf(List<?> elements) {
-    Map<@Nullable Object, Deque<Integer>> places = new HashMap<>();
-    for (int i = 0; i < elements.size(); i++) {
-      places.computeIfAbsent(elements.get(i), element -> new ArrayDeque<>(1)).add(i);
+  private static <K> Map<K, Deque<Integer>> placesOf(List<K> keys) {
+    Map<K, Deque<Integer>> places = new HashMap<>();
+    for (int i = 0; i < keys.size(); i++) {
+      places.computeIfAbsent(keys.get(i), _ -> new ArrayDeque<>(1)).add(i);
     }
     return places;
   }
 
-  private static List<Map<Leaf, Integer>> stableParts(List<?> elements, Set<String> converted) {
-    List<Map<Leaf, Integer>> parts = new ArrayList<>();
-    for (Object element : elements) {
-      Map<Leaf, Integer> leaves = new HashMap<>();
-      count(element, "", 1, leaves);
-      leaves.keySet().removeIf(leaf -> converted.contains(leaf.path()));
-      parts.add(leaves);
-    }
-    return parts;
+  private static List<Leaf> leavesOf(@Nullable Object element) {
+    List<Leaf> leaves = new ArrayList<>();
+    addLeaves(element, "", leaves);
+    return leaves;
   }
 
-  private static void count(@Nullable Object tree, String path, int sign, Map<Leaf, Integer> into) {
+  private static void addLeaves(@Nullable Object tree, String path, List<Leaf> leaves) {
     if (tree instanceof Map<?, ?> object) {
-      object.forEach((name, value) -> count(value, path + '\0' + name, sign, into));
+      object.forEach((name, value) -> addLeaves(value, path + '\0' + name, leaves));
     } else if (tree instanceof List<?> array) {
-      array.forEach(element -> count(element, path, sign, into));
+      array.forEach(element -> addLeaves(element, path, leaves));
     } else {
-      into.merge(new Leaf(path, tree), sign, Integer::sum);
+      leaves.add(new Leaf(path, tree));
     }
   }
 }

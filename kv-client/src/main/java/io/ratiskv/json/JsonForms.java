@@ -3,6 +3,7 @@ package io.ratiskv.json;
 import io.ratiskv.internal.ApplicationCode;
 import java.util.Arrays;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,30 +14,43 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The functions throw {@link IllegalArgumentException} if they fail.
  *
+ * @param isExact whether a value and all its elements certainly have the declared type
  * @param lenientReader ignores unknown properties
  */
 record JsonForms<T>(
+    Predicate<T> isExact,
     Function<T, byte[]> asDeclared,
     Function<T, byte[]> asActual,
     Function<byte[], T> reader,
     Function<byte[], T> lenientReader) {
   /**
-   * Serializes a value as its declared type, unless that loses data and the JSON for its actual
-   * class is readable.
+   * Serializes a value as its declared type, unless that form is unreadable, or it loses data and
+   * the JSON for the actual class is readable.
    *
+   * @param isKey whether to accept an unreadable form, because entries may be stored under it
    * @throws IllegalArgumentException if only the declared form is readable, and it loses a property
    *     of the class that it is read as
    */
-  byte[] write(T value) {
+  byte[] write(T value, boolean isKey) {
+    if (isExact.test(value)) {
+      return asDeclared.apply(value);
+    }
     byte[] declared = attempt(asDeclared, value);
     if (declared == null) {
       return asActual.apply(value);
     }
     byte[] actual = attempt(asActual, value);
-    if (actual == null || Arrays.equals(actual, declared)) {
+    if (Arrays.equals(actual, declared)) {
       return declared;
     }
-    byte[] restored = attempt(reader.andThen(asActual), declared);
+    T read = attempt(reader, declared);
+    if (read == null && !isKey) {
+      return actual == null ? asActual.apply(value) : actual;
+    }
+    if (actual == null) {
+      return declared;
+    }
+    byte[] restored = read == null ? null : attempt(asActual, read);
     if (Arrays.equals(actual, restored)) {
       return declared;
     }

@@ -35,6 +35,31 @@ final class JsonOutline {
     return matches(first, second, JsonOutline::skipExtendedArray);
   }
 
+  /** Like {@link #isSame}, but the objects of the second text may have more properties. */
+  static boolean isWithin(byte[] first, byte[] second) {
+    JsonOutline one = new JsonOutline(first);
+    JsonOutline other = new JsonOutline(second);
+    while (true) {
+      byte mark = one.nextMark();
+      byte found = other.nextMark();
+      while (found == ':' && (mark == '}' || (mark == ':' && !one.hasNameOf(other)))) {
+        found = other.markAfterValue();
+      }
+      if (mark != found || mark == END) {
+        return mark == found;
+      }
+    }
+  }
+
+  /** Skips the value after a colon, and returns the next mark of its object. */
+  private byte markAfterValue() {
+    byte mark = nextMark();
+    if (mark != '{' && mark != '[') {
+      return mark;
+    }
+    return leavesContainer(json.length) ? nextMark() : END;
+  }
+
   private static boolean matches(
       byte[] first, byte[] second, BiConsumer<JsonOutline, JsonOutline> skip) {
     JsonOutline one = new JsonOutline(first);
@@ -79,22 +104,22 @@ final class JsonOutline {
     if (start >= compared) {
       compared = start + commonLength(other);
     }
-    if (leavesArray(compared)) {
+    if (leavesContainer(compared)) {
       other.skip(position - 1 - start);
-      var _ = other.leavesArray(other.json.length);
+      var _ = other.leavesContainer(other.json.length);
     } else {
       skip(start - position);
     }
   }
 
-  /** Steps past the array's closing bracket; returns false unless its index is within the limit. */
-  private boolean leavesArray(int limit) {
+  /** Steps past the closing bracket; returns false unless its index is within the limit. */
+  private boolean leavesContainer(int limit) {
     for (int depth = 1; depth > 0; ) {
       byte mark = nextMark();
       if (mark == END || position - 1 > limit) {
         return false;
       }
-      depth += mark == '[' ? 1 : mark == ']' ? -1 : 0;
+      depth += mark == '[' || mark == '{' ? 1 : mark == ']' || mark == '}' ? -1 : 0;
     }
     return true;
   }

@@ -1,5 +1,6 @@
 package io.ratiskv.json;
 
+import io.ratiskv.internal.KeyText;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,19 @@ interface JsonTrees {
       return new Property(
           beanOrClass instanceof Class<?> owner ? owner : beanOrClass.getClass(), name);
     }
+
+    /** Returns the exception for an update that would lose or misplace this unknown property. */
+    IllegalArgumentException cannotKeep(String reason) {
+      return cannotKeep(name, owner.getName(), reason);
+    }
+
+    static IllegalArgumentException cannotKeep(String name, String owner, String reason) {
+      return new IllegalArgumentException(
+          ("Cannot keep the stored JSON property %s, which %s does not know: %s. Declare the property,"
+                  + " or name it in @JsonIgnoreProperties if it is obsolete. To replace the whole"
+                  + " value, use set(), or delete it before the put")
+              .formatted(KeyText.quote(name), owner, reason));
+    }
   }
 
   @Nullable Object parse(byte[] json);
@@ -27,4 +41,7 @@ interface JsonTrees {
    * knows aliases, and the names that it was told to ignore.
    */
   List<Property> unknownIn(byte[] json);
+
+  /** Returns whether a class that {@link #unknownIn} has met ignores a name on purpose. */
+  boolean ignores(String name);
 }

@@ -2,10 +2,14 @@ package io.ratiskv.json;
 
 import io.ratiskv.client.Codec;
 import io.ratiskv.json.JsonTrees.Property;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.com.google.common.base.Suppliers;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@link Codec#encodeUpdate} for JSON. The usual update has nothing to keep, so the
@@ -13,15 +17,24 @@ import org.apache.ratis.thirdparty.com.google.common.base.Suppliers;
  */
 final class JsonUpdates<T> {
   private final Codec<T> codec;
+  private final @Nullable Function<byte[], T> strictEnumReader;
   private final Supplier<JsonTrees> trees;
 
-  JsonUpdates(Codec<T> codec, Supplier<JsonTrees> trees) {
+  /**
+   * Creates the updates of a codec.
+   *
+   * @param strictEnumReader rejects unknown enum constants; null if the codec does so itself
+   */
+  JsonUpdates(
+      Codec<T> codec, @Nullable Function<byte[], T> strictEnumReader, Supplier<JsonTrees> trees) {
     this.codec = codec;
+    this.strictEnumReader = strictEnumReader;
     this.trees = Suppliers.memoize(trees::get);
   }
 
   byte[] encode(T value, byte[] stored) {
     byte[] update = codec.encode(value);
+    rejectUnknownConstants(stored);
     if (JsonOutline.isSame(stored, update) || JsonOutline.isExtended(stored, update)) {
       return update;
     }
@@ -31,16 +44,36 @@ final class JsonUpdates<T> {
       return update;
     }
     byte[] known = JsonForms.attempt(codec::encode, old);
-    if (known != null && JsonOutline.isSame(stored, known)) {
+    if (known != null && JsonOutline.isWithin(stored, known)) {
       return update;
     }
-    List<Property> unknown = unknownIn(stored);
+    List<Property> skipped = unknownIn(stored);
     // A property that the class computes is unknown to the reader, but is written again.
-    if (unknown.isEmpty() || Set.copyOf(unknownIn(update)).containsAll(unknown)) {
+    boolean isAllWritten = skipped.isEmpty() || Set.copyOf(unknownIn(update)).containsAll(skipped);
+    if (known == null && isAllWritten) {
       return update;
     }
-    return new JsonMerge(trees.get(), unknown)
-        .merge(stored, known == null ? codec.encode(old) : known, update);
+    JsonLosses<T> losses =
+        new JsonLosses<>(
+            codec, trees.get(), stored, known == null ? codec.encode(old) : known, skipped);
+    IdentityHashMap<Map<?, ?>, UnknownProperties> unknown =
+        losses.unknown(isAllWritten ? List.of() : skipped);
+    return unknown.isEmpty()
+        ? update
+        : new JsonMerge(trees.get(), unknown).merge(losses.knownTree(), update);
+  }
+
+  /** The exception has no cause, because Jackson's message would show the stored constant. */
+  private void rejectUnknownConstants(byte[] stored) {
+    if (strictEnumReader != null
+        && JsonForms.attempt(strictEnumReader, stored) == null
+        && JsonForms.attempt(codec::decode, stored) != null) {
+      throw new IllegalArgumentException(
+          ("Cannot update the stored %s: it has an enum constant that the mapper does not know, and"
+                  + " reads as null or as the default. Declare the constant. To replace the whole"
+                  + " value, use set(), or delete it before the put")
+              .formatted(codec.typeName()));
+    }
   }
 
   /** The first call copies the mapper, which costs far more than a whole update. */

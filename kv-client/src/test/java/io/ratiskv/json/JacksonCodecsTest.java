@@ -12,11 +12,13 @@ import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.ratiskv.client.Codec;
 import io.ratiskv.client.DecodingException;
+import io.ratiskv.internal.KeyEncoding;
 import java.lang.reflect.Type;
 import java.text.ParseException;
 import java.util.List;
@@ -203,6 +205,54 @@ class JacksonCodecsTest {
     for (Codec<List<Item>> codec : both(new TypeReference<List<Item>>() {})) {
       assertThatThrownBy(() -> codec.encode(List.of(line)))
           .hasMessageContaining("FAIL_ON_UNKNOWN_PROPERTIES");
+    }
+  }
+
+  sealed interface Event {}
+
+  record Paid(long cents) implements Event {}
+
+  record Failed(List<String> causes) implements Event {
+    public String getFirstCause() {
+      return causes.getFirst();
+    }
+  }
+
+  record Box<T>(T content) {}
+
+  private <T> void assertWritten(TypeReference<T> type, T value, String expected) {
+    for (Codec<T> codec : both(type)) {
+      assertThat(codec.encode(value)).as(codec.typeName()).isEqualTo(BothJacksons.json(expected));
+    }
+  }
+
+  @Test
+  void aValueThatTheMapperCannotReadInAnyFormIsStoredWhole() {
+    mapper2.disable(SerializationFeature.FAIL_ON_EMPTY_BEANS);
+    Event paid = new Paid(7);
+    assertWritten(new TypeReference<Event>() {}, paid, "{'cents':7}");
+    assertWritten(new TypeReference<List<Event>>() {}, List.of(paid), "[{'cents':7}]");
+    assertWritten(new TypeReference<Event[]>() {}, new Event[] {paid}, "[{'cents':7}]");
+    assertWritten(
+        new TypeReference<Map<String, Event>>() {}, Map.of("a", paid), "{'a':{'cents':7}}");
+    assertWritten(new TypeReference<Box<Event>>() {}, new Box<>(paid), "{'content':{'cents':7}}");
+    for (Codec<Event> codec : both(new TypeReference<Event>() {})) {
+      assertThatThrownBy(() -> codec.encode(new Failed(List.of())))
+          .isInstanceOf(IllegalArgumentException.class);
+    }
+  }
+
+  interface Account {
+    String getName();
+  }
+
+  record Savings(String getName, int rate) implements Account {}
+
+  @Test
+  void aKeyKeepsTheDeclaredFormThatTheMapperCannotRead() {
+    for (Codec<Account> codec : both(new TypeReference<Account>() {})) {
+      assertThat(KeyEncoding.run(() -> codec.encode(new Savings("anna", 2))))
+          .isEqualTo(BothJacksons.json("{'name':'anna'}"));
     }
   }
 

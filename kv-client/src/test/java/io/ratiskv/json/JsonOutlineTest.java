@@ -86,6 +86,20 @@ class JsonOutlineTest {
   }
 
   @Test
+  void aTextIsWithinAnotherOnlyIfThatHasEachOfItsNamesInTheSamePlace() {
+    byte[] stored = json("{'a':[{'b':1}],'c':{}}");
+    for (String known :
+        List.of("{'a':[{'b':2}],'c':{}}", "{'x':{'a':[]},'a':[{'b':1,'y':'}'}],'c':{'z':[{}]}}")) {
+      assertThat(JsonOutline.isWithin(stored, json(known))).as(known).isTrue();
+    }
+    for (String known :
+        List.of(
+            "{'a':[{'x':{'b':1}}],'c':{}}", "{'a':[{},{'b':1}],'c':{}}", "{'a':[{'b':1}],'x':{")) {
+      assertThat(JsonOutline.isWithin(stored, json(known))).as(known).isFalse();
+    }
+  }
+
+  @Test
   void aTruncatedTextMatchesNothing() {
     byte[] whole = json("{'a':[{'b':'c\\\\'},['d']],'e':'f'}");
     for (int length = 0; length < whole.length; length++) {

@@ -110,8 +110,12 @@ class JsonShortcutsTest {
       String text = stored(old);
       byte[] stored = text.getBytes(UTF_8);
       byte[] update = codec.encode(value);
-      JsonMerge merge = new JsonMerge(trees, trees.unknownIn(stored));
-      String expected = outcome(() -> merge.merge(stored, codec.encode(old), update));
+      var skipped = trees.unknownIn(stored);
+      JsonLosses<Node> losses = new JsonLosses<>(codec, trees, stored, codec.encode(old), skipped);
+      String expected =
+          outcome(() ->
+              new JsonMerge(trees, losses.unknown(skipped))
+                  .merge(losses.knownTree(), update));
 
       assertThat(outcome(() -> codec.encodeUpdate(value, stored)))
           .as("%s updated to %s", text, value)

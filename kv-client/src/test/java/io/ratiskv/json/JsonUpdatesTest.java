@@ -1,8 +1,10 @@
 package io.ratiskv.json;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.ratiskv.json.BothJacksons.JACKSON_2;
+import static io.ratiskv.json.BothJacksons.assertRejected;
+import static io.ratiskv.json.BothJacksons.assertUpdate;
+import static io.ratiskv.json.BothJacksons.json;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonAnyGetter;
@@ -11,10 +13,8 @@ import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.ratiskv.client.Codec;
+import io.ratiskv.testing.Slow;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,16 +22,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import tools.jackson.databind.json.JsonMapper;
 
 /** Each test runs with both versions of Jackson. In its JSON, an apostrophe stands for a quote. */
 class JsonUpdatesTest {
-  private static final ObjectMapper JACKSON_2 =
-      new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-  private static final JsonMapper JACKSON_3 = new JsonMapper();
-
   record Line(String item) implements Comparable<Line> {
     @Override
     public int compareTo(Line other) {
@@ -101,13 +97,16 @@ class JsonUpdatesTest {
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
   @JsonSubTypes({
     @JsonSubTypes.Type(value = Card.class, name = "card"),
-    @JsonSubTypes.Type(value = Bank.class, name = "bank")
+    @JsonSubTypes.Type(value = Bank.class, name = "bank"),
+    @JsonSubTypes.Type(value = Blocked.class, name = "blocked")
   })
   interface Payment {}
 
   record Card(String number) implements Payment {}
 
   record Bank(String number) implements Payment {}
+
+  record Blocked(Payment was) implements Payment {}
 
   record Wallet(Payment first, Payment second) {}
 
@@ -126,41 +125,6 @@ class JsonUpdatesTest {
     @JsonAnyGetter
     Map<String, Object> rest() {
       return rest;
-    }
-  }
-
-  static final class Street {
-    public String street = "new";
-  }
-
-  static final class Flat {
-    public int floor = 2;
-    @JsonUnwrapped public Street address = new Street();
-  }
-
-  private static <T> List<Codec<T>> codecs(Class<T> type) {
-    return List.of(Jackson2Codec.of(JACKSON_2, type), Jackson3Codec.of(JACKSON_3, type));
-  }
-
-  private static byte[] json(String text) {
-    return text.replace('\'', '"').getBytes(UTF_8);
-  }
-
-  private static <T> String update(Codec<T> codec, String stored, T value) {
-    return new String(codec.encodeUpdate(value, json(stored)), UTF_8).replace('"', '\'');
-  }
-
-  private static <T> void assertUpdate(Class<T> type, String stored, T value, String expected) {
-    for (Codec<T> codec : codecs(type)) {
-      assertThat(update(codec, stored, value)).as("%s", codec.getClass()).isEqualTo(expected);
-    }
-  }
-
-  private static <T> void assertRejected(Class<T> type, String stored, T value, String property) {
-    for (Codec<T> codec : codecs(type)) {
-      assertThatIllegalArgumentException()
-          .isThrownBy(() -> update(codec, stored, value))
-          .withMessageContainingAll('"' + property + '"', "@JsonIgnoreProperties", "set()");
     }
   }
 
@@ -318,6 +282,41 @@ class JsonUpdatesTest {
   }
 
   @Test
+  void removingOneOfSeveralIdenticalElementsKeepsTheOthersWhole() {
+    String tea = "{'item':'tea','off':[1]}";
+    assertUpdate(
+        Order.class,
+        "{'paid':false,'lines':[%1$s,{'item':'rum','off':2},%1$s]}".formatted(tea),
+        new Order(false, List.of(new Line("rum"), new Line("tea"))),
+        "{'paid':false,'lines':[{'item':'rum','off':2},%s]}".formatted(tea));
+  }
+
+  @Test
+  void elementsThatDifferInANestedUnknownPropertyAreNotIdentical() {
+    String parcel = "{'id':1,'weight':{'amount':1,'unit':'g','tare':%d}}";
+    assertRejected(
+        Truck.class,
+        "{'left':false,'parcels':[%s,%s]}".formatted(parcel.formatted(1), parcel.formatted(2)),
+        new Truck(false, List.of(new Parcel(1, new Weight(1, "g")))),
+        "tare");
+  }
+
+  @Test
+  @Slow
+  void aLongArrayWhoseElementsShareAHashCodeIsUpdated() {
+    record Cell(int x, int y) {}
+    record Diagonal(List<Cell> cells) {}
+    List<Cell> cells = IntStream.range(0, 20_000).mapToObj(i -> new Cell(i, 20_000 - i)).toList();
+    List<String> stored =
+        cells.stream().map(cell -> "{'x':" + cell.x() + ",'y':" + cell.y() + ",'z':1}").toList();
+    assertUpdate(
+        Diagonal.class,
+        "{'cells':[" + String.join(",", stored) + "]}",
+        new Diagonal(cells.subList(1, cells.size())),
+        "{'cells':[" + String.join(",", stored.subList(1, stored.size())) + "]}");
+  }
+
+  @Test
   void removingAnElementIsRejectedIfItMayHaveMovedAndChanged() {
     assertRejected(
         Cart.class,
@@ -365,6 +364,90 @@ class JsonUpdatesTest {
     assertRejected(Desk.class, "{'todo':[],'current':%s}".formatted(noted), finished, "note");
     String tasks = "{'open':{'1':%s},'closed':{'2':%s}}".formatted(noted, task("b", true, ""));
     assertRejected(Tasks.class, tasks, new Tasks(Map.of(), Map.of(1, done)), "note");
+  }
+
+  @Test
+  void anObjectCannotMoveIntoAListWhileANewOneTakesItsPlace() {
+    String desk = "{'todo':[],'current':%s}".formatted(task("a", false, ",'note':1"));
+    for (Task moved : List.of(task("a", false), task("a", true), task("renamed", true))) {
+      assertRejected(
+          Desk.class, desk, new Desk(List.of(moved), task("b", false), null, null), "note");
+    }
+  }
+
+  @Test
+  void anObjectCannotSwapPlacesOrDisplaceAnother() {
+    String desk =
+        "{'todo':[],'current':%s,'last':%s}"
+            .formatted(task("a", false, ",'note':1"), task("z", true, ""));
+    for (Task moved : List.of(task("a", false), task("a", true))) {
+      for (Task next : List.of(task("z", true), task("b", false))) {
+        assertRejected(Desk.class, desk, new Desk(List.of(), next, moved, null), "note");
+      }
+    }
+  }
+
+  @Test
+  void objectsWithTheSameUnknownPropertiesMaySwapPlaces() {
+    String a = task("a", false, ",'note':null");
+    String b = task("b", true, ",'note':null");
+    String desk = "{'todo':[],'current':%s,'last':%s}";
+    assertUpdate(
+        Desk.class,
+        desk.formatted(a, b),
+        new Desk(List.of(), task("b", true), task("a", false), null),
+        desk.formatted(b, a));
+  }
+
+  @Test
+  void severalObjectsOfOneClassMayChangeInTheirPlaces() {
+    String lines = "{'lines':{'a':{'item':'%s','off':1},'b':{'item':'%s','off':2}%s}}";
+    assertUpdate(
+        Catalog.class,
+        lines.formatted("tea", "rum", ""),
+        new Catalog(
+            new TreeMap<>(Map.of("a", new Line("x"), "b", new Line("y"), "c", new Line("z")))),
+        lines.formatted("x", "y", ",'c':{'item':'z'}"));
+  }
+
+  @Test
+  void anEntryOfAMapCannotChangeItsKeyAndItsValue() {
+    assertRejected(
+        Tasks.class,
+        "{'open':{'1':%s},'closed':{}}".formatted(task("a", false, ",'note':1")),
+        new Tasks(Map.of(2, task("a", true)), Map.of()),
+        "note");
+  }
+
+  @Test
+  void anObjectCannotBeWrappedOrUnwrapped() {
+    String card = "{'type':'card','number':'1','network':'visa'}";
+    Bank bank = new Bank("9");
+    String wallet = "{'first':%s,'second':{'type':'bank','number':'9'}}".formatted(card);
+    for (Card moved : List.of(new Card("1"), new Card("2"))) {
+      assertRejected(Payment.class, card, new Blocked(moved), "network");
+      assertRejected(Wallet.class, wallet, new Wallet(new Blocked(moved), bank), "network");
+      assertRejected(Payment.class, "{'type':'blocked','was':" + card + "}", moved, "network");
+    }
+  }
+
+  @Test
+  void aNodeMayGainAChildOfItsOwnClassButCannotBecomeOne() {
+    record Folder(String name, List<Folder> children) {}
+    Folder leaf = new Folder("a", List.of());
+    String stored = "{'name':'a','children':[%s],'owner':1}";
+    assertUpdate(
+        Folder.class,
+        stored.formatted(""),
+        new Folder("a", List.of(new Folder("b", List.of()))),
+        stored.formatted("{'name':'b','children':[]}"));
+    for (Folder wrapped :
+        List.of(
+            new Folder("a", List.of(leaf)),
+            new Folder("top", List.of(leaf)),
+            new Folder("top", List.of(new Folder("renamed", List.of()))))) {
+      assertRejected(Folder.class, stored.formatted(""), wrapped, "owner");
+    }
   }
 
   @Test
@@ -425,17 +508,6 @@ class JsonUpdatesTest {
   }
 
   @Test
-  void theKnownPropertiesOfAnUnwrappedObjectAreUpdated() {
-    for (Codec<Flat> codec : codecs(Flat.class)) {
-      assertThat(update(codec, "{'floor':1,'street':'old','zip':1}", new Flat()))
-          .contains("'floor':2", "'street':'new'")
-          .doesNotContain("old");
-    }
-    assertThat(update(Jackson3Codec.of(JACKSON_3, Flat.class), "{'zip':1}", new Flat()))
-        .contains("'zip':1");
-  }
-
-  @Test
   void aValueThatCannotBeDecodedIsReplaced() {
     for (String stored : List.of("", "{'item\\", "{'item':[],'off':1}", "null")) {
       assertUpdate(Line.class, stored, new Line("x"), "{'item':'x'}");
@@ -447,6 +519,7 @@ class JsonUpdatesTest {
     JsonUpdates<Line> updates =
         new JsonUpdates<>(
             Jackson2Codec.of(JACKSON_2, Line.class),
+            null,
             () -> {
               throw new AssertionError("the mapper was copied");
             });
@@ -461,6 +534,7 @@ class JsonUpdatesTest {
     JsonUpdates<Order> updates =
         new JsonUpdates<>(
             codec,
+            null,
             () -> {
               copies.incrementAndGet();
               return new Jackson2Trees(JACKSON_2, JACKSON_2.constructType(Order.class));

@@ -1,0 +1,24 @@
+package io.ratiskv.internal;
+
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells a JSON codec that it is encoding a map's key, whose bytes must never change. A scoped value
+ * also reaches a codec that the application has wrapped in its own.
+ */
+public final class KeyEncoding {
+  private static final ScopedValue<Boolean> ACTIVE = ScopedValue.newInstance();
+
+  private KeyEncoding() {}
+
+  /** Returns the result of a function that calls the codec of a key on this thread. */
+  public static <T extends @Nullable Object> T run(Supplier<T> encoder) {
+    return ScopedValue.where(ACTIVE, true).call(encoder::get);
+  }
+
+  /** Returns whether the current thread is inside {@link #run}. */
+  public static boolean isActive() {
+    return ACTIVE.isBound();
+  }
+}
