@@ -1,5 +1,6 @@
 package io.ratiskv.client;
 
+import io.ratiskv.internal.KeyEncoding;
 import io.ratiskv.internal.KeyText;
 import io.ratiskv.protocol.Limits;
 import java.util.ArrayList;
@@ -75,8 +76,9 @@ final class MapBounds {
         key = ((Number) bound).doubleValue();
       }
     }
+    K whole = (K) key;
     try {
-      return codec.encode((K) key);
+      return KeyEncoding.run(() -> codec.encode(whole));
     } catch (ClassCastException e) {
       throw new IllegalArgumentException(
           "a bound must have the type of the map's keys, %s, got %s"

@@ -1,5 +1,6 @@
 package io.ratiskv.client;
 
+import io.ratiskv.internal.KeyEncoding;
 import io.ratiskv.internal.KeyText;
 import java.util.Arrays;
 import java.util.List;
@@ -82,7 +83,7 @@ final class MapKeyCheck {
   /** Returns the same bytes if they are no key of this codec. */
   private static <K> byte[] encodeAgain(Codec<K> keys, byte[] bytes) {
     try {
-      return keys.encode(keys.decode(bytes.clone(), ""));
+      return KeyEncoding.run(() -> keys.encode(keys.decode(bytes.clone(), "")));
     } catch (RuntimeException _) {
       return bytes;
     }
