@@ -4,21 +4,27 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a JSON codec that it is encoding a map's key, whose bytes must never change. A scoped value
+ * Tells a JSON codec that it is encoding a map's key, whose bytes must never change. A thread-local flag
  * also reaches a codec that the application has wrapped in its own.
  */
 public final class KeyEncoding {
-  private static final ScopedValue<Boolean> ACTIVE = ScopedValue.newInstance();
+  private static final ThreadLocal<Boolean> ACTIVE = ThreadLocal.withInitial(() -> false);
 
   private KeyEncoding() {}
 
   /** Returns the result of a function that calls the codec of a key on this thread. */
   public static <T extends @Nullable Object> T run(Supplier<T> encoder) {
-    return ScopedValue.where(ACTIVE, true).call(encoder::get);
+    boolean wasActive = isActive();
+    ACTIVE.set(true);
+    try {
+      return encoder.get();
+    } finally {
+      ACTIVE.set(wasActive);
+    }
   }
 
   /** Returns whether the current thread is inside {@link #run}. */
   public static boolean isActive() {
-    return ACTIVE.isBound();
+    return ACTIVE.get();
   }
 }

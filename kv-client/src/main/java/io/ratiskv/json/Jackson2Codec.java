@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  * read it, including the properties of subclasses, except that a time keeps its offset and region.
  * An {@linkplain #encodeUpdate update} keeps the stored properties that the mapper does not know.
  *
- * <p>Thread-safe. Create a codec once and keep it, because it copies the mapper.
+ * <p>Thread-safe. It does not see later changes to the mapper.
  *
  * @param <T> the type of the objects
  */
@@ -77,12 +77,17 @@ public final class Jackson2Codec<T> implements Codec<T> {
 
   /** Creates a codec for a class, with the configuration of the mapper. */
   public static <T> Codec<T> of(ObjectMapper mapper, Class<T> type) {
-    return new Jackson2Codec<>(mapper, mapper.constructType(type));
+    return shared(mapper, mapper.constructType(type));
   }
 
   /** Creates a codec for a generic type such as {@code List<Order>}. */
   public static <T> Codec<T> of(ObjectMapper mapper, TypeReference<T> type) {
-    return new Jackson2Codec<>(mapper, mapper.constructType(type.getType()));
+    return shared(mapper, mapper.constructType(type.getType()));
+  }
+
+  /** The mapper replaces these parts of itself when it is reconfigured. */
+  private static <T> Codec<T> shared(ObjectMapper mapper, JavaType type) {
+    return RecentCodecs.get(() -> new Jackson2Codec<T>(mapper, type), type, mapper, mapper.getSerializationConfig(), mapper.getSerializerFactory(), mapper.getDeserializationConfig(), mapper.getDeserializationContext(), mapper.getInjectableValues());
   }
 
   @Override

@@ -19,7 +19,7 @@ import tools.jackson.databind.cfg.EnumFeature;
  * read it, including the properties of subclasses, except that a time keeps its offset and region.
  * An {@linkplain #encodeUpdate update} keeps the stored properties that the mapper does not know.
  *
- * <p>Thread-safe. Create a codec once and keep it, because it copies the mapper.
+ * <p>Thread-safe.
  *
  * @param <T> the type of the objects
  */
@@ -78,12 +78,16 @@ public final class Jackson3Codec<T> implements Codec<T> {
 
   /** Creates a codec for a class, with the configuration of the mapper. */
   public static <T> Codec<T> of(ObjectMapper mapper, Class<T> type) {
-    return new Jackson3Codec<>(mapper, mapper.constructType(type));
+    return shared(mapper, mapper.constructType(type));
   }
 
   /** Creates a codec for a generic type such as {@code List<Order>}. */
   public static <T> Codec<T> of(ObjectMapper mapper, TypeReference<T> type) {
-    return new Jackson3Codec<>(mapper, mapper.constructType(type.getType()));
+    return shared(mapper, mapper.constructType(type.getType()));
+  }
+
+  private static <T> Codec<T> shared(ObjectMapper mapper, JavaType type) {
+    return RecentCodecs.get(() -> new Jackson3Codec<T>(mapper, type), type, mapper);
   }
 
   @Override

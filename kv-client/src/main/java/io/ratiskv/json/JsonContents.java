@@ -49,12 +49,17 @@ final class JsonContents {
       Arrays.sort(properties);
       text.append('{');
       for (long property : properties) {
-        text.append(property).append(',');
+        append(append(text, (int) (property >> Integer.SIZE)), (int) property);
       }
     } else {
-      ((List<?>) container).forEach(element -> text.append(idOf(element)).append(','));
+      text.append('[');
+      ((List<?>) container).forEach(element -> append(text, idOf(element)));
     }
     return text.toString();
+  }
+
+  private static StringBuilder append(StringBuilder text, int id) {
+    return text.append((char) (id >> Character.SIZE)).append((char) id);
   }
 
   private int nextId() {

@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,14 +57,21 @@ final class JsonElements {
       List<?> first,
       List<?> second,
       BiConsumer<@Nullable Object, @Nullable Object> pairs) {
-    Map<Integer, Deque<Integer>> places = placesOf(second.stream().map(contents::idOf).toList());
+    int same = 0;
+    while (same < Math.min(first.size(), second.size())
+        && Objects.equals(first.get(same), second.get(same))) {
+      pairs.accept(first.get(same), second.get(same));
+      same++;
+    }
+    List<?> rest = second.subList(same, second.size());
+    Map<Integer, Deque<Integer>> places = placesOf(rest.stream().map(contents::idOf).toList());
     List<@Nullable Object> missing = new ArrayList<>();
-    for (Object element : first) {
+    for (Object element : first.subList(same, first.size())) {
       Deque<Integer> equal = places.get(contents.idOf(element));
       if (equal == null || equal.isEmpty()) {
         missing.add(element);
       } else {
-        pairs.accept(element, second.get(equal.remove()));
+        pairs.accept(element, rest.get(equal.remove()));
       }
     }
     return missing;
@@ -71,10 +79,38 @@ final class JsonElements {
 
   /**
    * Pairs stored elements with their form after decoding and encoding, which can add, drop and
-   * convert properties. So it compares only the properties whose values, over the whole array, are
-   * the same on both sides. A stored element that these do not identify is paired with null.
+   * convert properties, and reorder a set. An element that is not recognized is paired with null.
    */
   static void matchDecoded(
+      List<?> stored, List<?> known, BiConsumer<@Nullable Object, @Nullable Object> pairs) {
+    if (includes(stored, known)) {
+      for (int i = 0; i < stored.size(); i++) {
+        pairs.accept(stored.get(i), known.get(i));
+      }
+    } else {
+      matchByStableParts(stored, known, pairs);
+    }
+  }
+
+  /** Returns whether two trees are equal, except for properties that only the first has. */
+  private static boolean includes(@Nullable Object whole, @Nullable Object part) {
+    if (whole instanceof Map<?, ?> all && part instanceof Map<?, ?> some) {
+      for (Map.Entry<?, ?> property : some.entrySet()) {
+        if (!includes(all.get(property.getKey()), property.getValue())) {
+          return false;
+        }
+      }
+      return true;
+    }
+    if (whole instanceof List<?> all && part instanceof List<?> some) {
+      return all.size() == some.size()
+          && IntStream.range(0, all.size()).allMatch(i -> includes(all.get(i), some.get(i)));
+    }
+    return Objects.equals(whole, part);
+  }
+
+  /** Compares only the properties whose values, over the whole array, are the same on both sides. */
+  private static void matchByStableParts(
       List<?> stored, List<?> known, BiConsumer<@Nullable Object, @Nullable Object> pairs) {
     List<List<Leaf>> storedLeaves = stored.stream().map(JsonElements::leavesOf).toList();
     List<List<Leaf>> knownLeaves = known.stream().map(JsonElements::leavesOf).toList();

@@ -1,5 +1,7 @@
 package io.ratiskv.json;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.ratiskv.client.Codec;
 import io.ratiskv.json.JsonTrees.Property;
 import java.util.IdentityHashMap;
@@ -44,12 +46,11 @@ final class JsonUpdates<T> {
       return update;
     }
     byte[] known = JsonForms.attempt(codec::encode, old);
-    if (known != null && JsonOutline.isWithin(stored, known)) {
+    if (known != null && (JsonOutline.isSame(stored, known) || JsonOutline.isWithin(stored, known))) {
       return update;
     }
     List<Property> skipped = unknownIn(stored);
-    // A property that the class computes is unknown to the reader, but is written again.
-    boolean isAllWritten = skipped.isEmpty() || Set.copyOf(unknownIn(update)).containsAll(skipped);
+    boolean isAllWritten = skipped.isEmpty() || writesAll(update, skipped);
     if (known == null && isAllWritten) {
       return update;
     }
@@ -61,6 +62,12 @@ final class JsonUpdates<T> {
     return unknown.isEmpty()
         ? update
         : new JsonMerge(trees.get(), unknown).merge(losses.knownTree(), update);
+  }
+
+  /** A property that the class computes is unknown to the reader, but is written again. */
+  private boolean writesAll(byte[] update, List<Property> skipped) {
+    return new String(update, UTF_8).contains('"' + skipped.getFirst().name() + '"')
+        && Set.copyOf(unknownIn(update)).containsAll(skipped);
   }
 
   /** The exception has no cause, because Jackson's message would show the stored constant. */

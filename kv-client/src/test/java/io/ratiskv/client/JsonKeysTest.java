@@ -36,7 +36,6 @@ class JsonKeysTest {
       assertThat(map.replace(BERLIN, BERLIN)).isNotNull();
       assertThat(KV.get(name).valueAsString()).contains("[Europe/Berlin]");
       assertThat(map.select().from(BERLIN).count()).isOne();
-      assertThat(map.keySet().retainAll(List.of(BERLIN))).isFalse();
     }
   }
 

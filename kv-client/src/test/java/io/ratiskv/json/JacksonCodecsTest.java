@@ -208,6 +208,16 @@ class JacksonCodecsTest {
     }
   }
 
+  @Test
+  void aCodecIsSharedUntilItsMapperIsReconfigured() {
+    List<Codec<Order>> first = both(new TypeReference<Order>() {});
+    assertThat(both(new TypeReference<Order>() {})).isEqualTo(first);
+
+    mapper2.enable(SerializationFeature.INDENT_OUTPUT);
+    assertThat(Jackson2Codec.of(mapper2, Order.class).encode(new Order("pears", 1)))
+        .contains('\n');
+  }
+
   sealed interface Event {}
 
   record Paid(long cents) implements Event {}

@@ -114,8 +114,7 @@ class JsonShortcutsTest {
       JsonLosses<Node> losses = new JsonLosses<>(codec, trees, stored, codec.encode(old), skipped);
       String expected =
           outcome(() ->
-              new JsonMerge(trees, losses.unknown(skipped))
-                  .merge(losses.knownTree(), update));
+              new JsonMerge(trees, losses.unknown(skipped)).merge(losses.knownTree(), update));
 
       assertThat(outcome(() -> codec.encodeUpdate(value, stored)))
           .as("%s updated to %s", text, value)
