@@ -4,8 +4,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a JSON codec that it is encoding a map's key, whose bytes must never change. A thread-local flag
- * also reaches a codec that the application has wrapped in its own.
+ * Tells a JSON codec that it is encoding a map's key, whose bytes must never change. A thread-local
+ * flag also reaches a codec that the application has wrapped in its own.
  */
 public final class KeyEncoding {
   private static final ThreadLocal<Boolean> ACTIVE = ThreadLocal.withInitial(() -> false);

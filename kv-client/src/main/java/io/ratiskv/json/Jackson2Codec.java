@@ -87,7 +87,15 @@ public final class Jackson2Codec<T> implements Codec<T> {
 
   /** The mapper replaces these parts of itself when it is reconfigured. */
   private static <T> Codec<T> shared(ObjectMapper mapper, JavaType type) {
-    return RecentCodecs.get(() -> new Jackson2Codec<T>(mapper, type), type, mapper, mapper.getSerializationConfig(), mapper.getSerializerFactory(), mapper.getDeserializationConfig(), mapper.getDeserializationContext(), mapper.getInjectableValues());
+    return RecentCodecs.get(
+        () -> new Jackson2Codec<T>(mapper, type),
+        type,
+        mapper,
+        mapper.getSerializationConfig(),
+        mapper.getSerializerFactory(),
+        mapper.getDeserializationConfig(),
+        mapper.getDeserializationContext(),
+        mapper.getInjectableValues());
   }
 
   @Override

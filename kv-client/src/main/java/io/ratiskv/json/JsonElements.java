@@ -109,7 +109,9 @@ final class JsonElements {
     return Objects.equals(whole, part);
   }
 
-  /** Compares only the properties whose values, over the whole array, are the same on both sides. */
+  /**
+   * Compares only the properties whose values, over the whole array, are the same on both sides.
+   */
   private static void matchByStableParts(
       List<?> stored, List<?> known, BiConsumer<@Nullable Object, @Nullable Object> pairs) {
     List<List<Leaf>> storedLeaves = stored.stream().map(JsonElements::leavesOf).toList();

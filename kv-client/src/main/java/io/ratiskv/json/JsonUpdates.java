@@ -46,7 +46,8 @@ final class JsonUpdates<T> {
       return update;
     }
     byte[] known = JsonForms.attempt(codec::encode, old);
-    if (known != null && (JsonOutline.isSame(stored, known) || JsonOutline.isWithin(stored, known))) {
+    if (known != null
+        && (JsonOutline.isSame(stored, known) || JsonOutline.isWithin(stored, known))) {
       return update;
     }
     List<Property> skipped = unknownIn(stored);

@@ -214,8 +214,7 @@ class JacksonCodecsTest {
     assertThat(both(new TypeReference<Order>() {})).isEqualTo(first);
 
     mapper2.enable(SerializationFeature.INDENT_OUTPUT);
-    assertThat(Jackson2Codec.of(mapper2, Order.class).encode(new Order("pears", 1)))
-        .contains('\n');
+    assertThat(Jackson2Codec.of(mapper2, Order.class).encode(new Order("pears", 1))).contains('\n');
   }
 
   sealed interface Event {}

@@ -305,12 +305,13 @@ class JsonUpdatesTest {
   @Slow
   void aLongArrayWhoseElementsShareAHashCodeIsUpdated() {
     record Cell(int x, int y, List<String> tags) {
- Cell {
- tags = List.of();
-}
-}
+      Cell {
+        tags = List.of();
+      }
+    }
     record Diagonal(List<Cell> cells) {}
-    List<Cell> cells = IntStream.range(0, 20_000).mapToObj(i -> new Cell(i, 20_000 - i, List.of())).toList();
+    List<Cell> cells =
+        IntStream.range(0, 20_000).mapToObj(i -> new Cell(i, 20_000 - i, List.of())).toList();
     List<String> stored =
         cells.stream().map(cell -> "{'x':" + cell.x() + ",'y':" + cell.y() + ",'z':1}").toList();
     // Decoding adds a property, so the stored elements are also matched by their content.
@@ -318,7 +319,9 @@ class JsonUpdatesTest {
         Diagonal.class,
         "{'cells':[" + String.join(",", stored) + "]}",
         new Diagonal(cells.subList(1, cells.size())),
-        "{'cells':[" + String.join(",", stored.subList(1, stored.size())).replace("'z'", "'tags':[],'z'") + "]}");
+        "{'cells':["
+            + String.join(",", stored.subList(1, stored.size())).replace("'z'", "'tags':[],'z'")
+            + "]}");
   }
 
   @Test
