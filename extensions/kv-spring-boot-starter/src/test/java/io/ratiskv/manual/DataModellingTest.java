@@ -2,6 +2,7 @@ package io.ratiskv.manual;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -12,6 +13,7 @@ import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvMap;
 import io.ratiskv.json.Jackson2Codec;
 import io.ratiskv.manual.Shop.Customer;
+import io.ratiskv.manual.Shop.Hold;
 import io.ratiskv.manual.Shop.Order;
 import io.ratiskv.manual.Shop.OrderKey;
 import io.ratiskv.testing.Slow;
@@ -27,6 +29,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -149,6 +152,52 @@ class DataModellingTest {
     assertThat(published).containsExactly(key);
     assertThat(shop.outbox.size()).isZero();
     assertThat(shop.customers.get(42L).credit()).isEqualTo(970);
+  }
+
+  @Test
+  void aConsumerCountsEachPaymentOnce() {
+    shop.deposit(42, 5);
+    FutureTask<?> consumer =
+        new FutureTask<>(() -> {
+          shop.sumPayments();
+          return null;
+        });
+    NEW_THREAD.execute(consumer);
+    try {
+      shop.deposit(42, 7);
+      await().atMost(Duration.ofMinutes(1)).until(() -> shop.payments.position("totals") == shop.payments.last());
+    } finally {
+      consumer.cancel(true);
+    }
+
+    assertThat(shop.totals).containsExactly(Map.entry(42L, 12L));
+  }
+
+  @Test
+  void aHoldIsEitherCheckedOutOrReleased() throws InterruptedException {
+    shop.stock.set("pears", 10L);
+    shop.hold("paid", new Hold("pears", 3), MORNING);
+    shop.hold("paid", new Hold("pears", 3), MORNING);
+    shop.hold("abandoned", new Hold("pears", 4), MORNING);
+
+    assertThat(shop.checkOut("paid")).isTrue();
+    shop.releaseNext();
+
+    assertThat(shop.checkOut("abandoned")).isFalse();
+    assertThat(shop.stock).containsEntry("pears", 7L);
+  }
+
+  @Test
+  void aTransactionSeesThatItHasDeletedARange() {
+    KeyRange prices = KeyRange.prefix("shop/prices/");
+    long left =
+        kv.transact(tx -> {
+          Shop.deleteRange(tx, prices);
+          return tx.count(prices);
+        });
+
+    assertThat(left).isZero();
+    assertThat(shop.prices).isEmpty();
   }
 
   @Test

@@ -148,11 +148,13 @@ final class ChaosRun {
         ChaosLoad load = new ChaosLoad(cluster, network, history, coverage, watch, seed);
         ChaosBackup backup = new ChaosBackup(cluster);
         Transfers transfers = new Transfers(cluster, network, coverage);
+        LogClients logs = new LogClients(cluster, network, !ProcessTargets.isUpgrade(target));
         Leaseholders leaseholders = new Leaseholders(cluster, network, coverage)) {
       watch.start();
       load.start(new Random(seed).nextLong());
       transfers.start(seed);
       leaseholders.start(seed);
+      logs.start(seed);
       calmRate = calmRate(load);
       if (calmRate < MIN_CALM_RATE) {
         judgement.addGap("void: " + calmRate + " calls a second before any fault");
@@ -165,6 +167,7 @@ final class ChaosRun {
           "{}: the longest outage lasted {} ms", target.name(), load.longestOutage().toMillis());
       judge(transfers, judgement);
       leaseholders.judge().forEach(judgement::add);
+      logs.judge().forEach(judgement::add);
       judgement.readAll(load.keys().used());
       judgement.judgeHistory(load.failedResolves());
       backup.verify(/* allowsGaps= */ target.name().equals(ProcessTargets.disks().name()));

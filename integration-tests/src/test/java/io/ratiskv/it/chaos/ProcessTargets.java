@@ -34,6 +34,10 @@ final class ProcessTargets {
     return target("processes-upgrade-" + release, () -> new UnfinishedUpgrade(release));
   }
 
+  static boolean isUpgrade(ChaosTarget target) {
+    return target.name().equals(upgrade(Release.previous()).name());
+  }
+
   static ChaosTarget links() {
     return target("processes-network", BadLinks::new);
   }
