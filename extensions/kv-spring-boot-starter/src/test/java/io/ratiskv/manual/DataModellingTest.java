@@ -165,7 +165,9 @@ class DataModellingTest {
     NEW_THREAD.execute(consumer);
     try {
       shop.deposit(42, 7);
-      await().atMost(Duration.ofMinutes(1)).until(() -> shop.payments.position("totals") == shop.payments.last());
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> shop.payments.position("totals") == shop.payments.last());
     } finally {
       consumer.cancel(true);
     }

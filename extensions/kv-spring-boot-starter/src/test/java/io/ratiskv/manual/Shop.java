@@ -7,14 +7,14 @@ import io.ratiskv.client.Codec;
 import io.ratiskv.client.Fetched;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvClient;
-import io.ratiskv.client.LeaseEndedException;
-import io.ratiskv.client.Scan;
-import io.ratiskv.client.Tx;
-import io.ratiskv.recipes.KvLog;
 import io.ratiskv.client.KvMap;
+import io.ratiskv.client.LeaseEndedException;
 import io.ratiskv.client.ReadView;
 import io.ratiskv.client.RefusedException;
+import io.ratiskv.client.Scan;
+import io.ratiskv.client.Tx;
 import io.ratiskv.json.Jackson2Codec;
+import io.ratiskv.recipes.KvLog;
 import io.ratiskv.recipes.KvTypedQueue;
 import io.ratiskv.recipes.KvWorkQueue;
 import java.time.Duration;
@@ -33,9 +33,9 @@ final class Shop {
 
   record Order(String item, long cents) {}
 
-record Payment(long customer, long cents) {}
+  record Payment(long customer, long cents) {}
 
-record Hold(String item, long count) {}
+  record Hold(String item, long count) {}
 
   final KvMap<Long, Customer> customers;
   final KvMap<OrderKey, Order> orders;
@@ -68,58 +68,63 @@ record Hold(String item, long count) {}
         new KvWorkQueue(kv, "shop/outbox", Duration.ofSeconds(10))
             .typed(Codec.ordered(OrderKey.class));
     cleanups = new KvWorkQueue(kv, "shop/cleanups", Duration.ofSeconds(10)).typed(Codec.longs());
-payments = new KvLog<>(kv, "shop/payments", Jackson2Codec.of(json, Payment.class));
-totals = KvMap.of(kv, "shop/totals/", Codec.ordered(Long.class), Codec.longs());
-timeouts = new KvWorkQueue(kv, "shop/timeouts", Duration.ofSeconds(10)).typed(Jackson2Codec.of(json, Hold.class));
+    payments = new KvLog<>(kv, "shop/payments", Jackson2Codec.of(json, Payment.class));
+    totals = KvMap.of(kv, "shop/totals/", Codec.ordered(Long.class), Codec.longs());
+    timeouts =
+        new KvWorkQueue(kv, "shop/timeouts", Duration.ofSeconds(10))
+            .typed(Jackson2Codec.of(json, Hold.class));
   }
 
-void deposit(long id, long cents) {
-  kv.transact(tx -> {
-    Customer old = requireNonNull(tx.map(customers).get(id), "unknown customer");
-    tx.map(customers).put(id, new Customer(old.email(), old.credit() + cents));
-    payments.append(tx, new Payment(id, cents));
-    return null;
-  });
-}
-
-void sumPayments() throws InterruptedException {
-  payments.consume("totals", 100, (tx, items) -> {
-    for (KvLog.Item<Payment> item : items) {
-      Payment payment = item.value();
-      tx.map(totals).increment(payment.customer(), payment.cents());
-    }
-  });
-}
-
-void hold(String cart, Hold hold, Instant until) {
-  kv.transact(tx -> {
-    if (timeouts.due(tx, cart).isEmpty()) {
-      tx.map(stock).increment(hold.item(), -hold.count(), 0, Long.MAX_VALUE);
-      timeouts.schedule(tx, cart, hold, until);
-    }
-    return null;
-  });
-}
-
-boolean checkOut(String cart) {
-  return kv.transact(tx -> timeouts.cancel(tx, cart));
-}
-
-void releaseNext() throws InterruptedException {
-  try (KvTypedQueue.Job<Hold> job = timeouts.take()) {
+  void deposit(long id, long cents) {
     kv.transact(tx -> {
-      job.finish(tx);
-      tx.map(stock).increment(job.value().item(), job.value().count());
+      Customer old = requireNonNull(tx.map(customers).get(id), "unknown customer");
+      tx.map(customers).put(id, new Customer(old.email(), old.credit() + cents));
+      payments.append(tx, new Payment(id, cents));
       return null;
     });
-  } catch (LeaseEndedException e) {
-    // The checkout came first, or another worker has the job now.
   }
-}
 
-static void deleteRange(Tx tx, KeyRange range) {
-tx.scan(Scan.of(range).keysOnly()).forEach(entry -> tx.delete(entry.key()));
-}
+  void sumPayments() throws InterruptedException {
+    payments.consume(
+        "totals",
+        100,
+        (tx, items) -> {
+          for (KvLog.Item<Payment> item : items) {
+            Payment payment = item.value();
+            tx.map(totals).increment(payment.customer(), payment.cents());
+          }
+        });
+  }
+
+  void hold(String cart, Hold hold, Instant until) {
+    kv.transact(tx -> {
+      if (timeouts.due(tx, cart).isEmpty()) {
+        tx.map(stock).increment(hold.item(), -hold.count(), 0, Long.MAX_VALUE);
+        timeouts.schedule(tx, cart, hold, until);
+      }
+      return null;
+    });
+  }
+
+  boolean checkOut(String cart) {
+    return kv.transact(tx -> timeouts.cancel(tx, cart));
+  }
+
+  void releaseNext() throws InterruptedException {
+    try (KvTypedQueue.Job<Hold> job = timeouts.take()) {
+      kv.transact(tx -> {
+        job.finish(tx);
+        tx.map(stock).increment(job.value().item(), job.value().count());
+        return null;
+      });
+    } catch (LeaseEndedException e) {
+      // The checkout came first, or another worker has the job now.
+    }
+  }
+
+  static void deleteRange(Tx tx, KeyRange range) {
+    tx.scan(Scan.of(range).keysOnly()).forEach(entry -> tx.delete(entry.key()));
+  }
 
   boolean reserve(String item, long count, long customer) {
     try {

@@ -182,7 +182,8 @@ final class LogClients implements AutoCloseable {
     outcomes.forEach((value, reported) -> {
       long stored = positions.getOrDefault(value, ABSENT);
       if (stored != reported) {
-        problems.add("%s is at position %d, but its call reported %d".formatted(value, stored, reported));
+        problems.add(
+            "%s is at position %d, but its call reported %d".formatted(value, stored, reported));
       }
     });
     List<String> values = items.stream().map(KvLog.Item::value).toList();
