@@ -6,9 +6,15 @@ import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvClientBuilder;
+import io.ratiskv.protocol.FeatureLevel;
+import io.ratiskv.protocol.v1.LogEntry;
+import io.ratiskv.ratis.AddressBook;
+import io.ratiskv.ratis.server.RatisRaft;
 import io.ratiskv.ratis.server.settings.RaftSettings;
 import io.ratiskv.server.config.ServerConfig;
+import io.ratiskv.statemachine.EntryMessage;
 import io.ratiskv.statemachine.KvStateMachine;
+import io.ratiskv.statemachine.core.EntryListener;
 import io.ratiskv.statemachine.core.KvState;
 import io.ratiskv.statemachine.snapshot.SnapshotPolicy;
 import java.io.File;
@@ -181,6 +187,20 @@ public final class KvCluster
         "all servers follow one leader",
         () -> presentLeader().filter(this::isFollowedByAll).isPresent());
     assertThat(committedIndex()).as("where the log starts").isGreaterThanOrEqualTo(startIndex);
+    Eventually.until("the cluster has the newest feature level", this::raiseFeatureLevel);
+  }
+
+  /**
+   * Returns whether the level is the newest, and otherwise raises it. These servers start without a
+   * first snapshot, so their leader would do that at some moment during the test.
+   */
+  private boolean raiseFeatureLevel() {
+    RatisRaft leader = new RatisRaft(division(leader()), AddressBook.STORED);
+    if (leader.state().featureLevel() < FeatureLevel.NEWEST) {
+      LogEntry empty = LogEntry.newBuilder().setFeatureLevel(FeatureLevel.NEWEST).build();
+      var _ = leader.submit(new EntryMessage(empty, EntryListener.NONE));
+    }
+    return ids().stream().allMatch(id -> state(id).featureLevel() == FeatureLevel.NEWEST);
   }
 
   private boolean isFollowedByAll(String leader) {
