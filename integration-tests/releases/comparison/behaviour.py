@@ -3,7 +3,6 @@
 import subprocess
 import threading
 import time
-import zipfile
 from collections import Counter, namedtuple
 from concurrent.futures import ThreadPoolExecutor
 
@@ -113,10 +112,7 @@ def old_library(old, new, match):
     """Runs the old client library against the new server, and one application with each pair that an upgrade makes."""
     print(f"\n## The client library of {old.name}")
     module = "integration-tests"
-    # The servers in the same JVM need today's kv-protocol, whose FeatureLevel lacks methods that the client of 0.14.0 calls.
-    with zipfile.ZipFile(next(old.installation.glob("lib/kv-protocol-*"))) as jar:
-        jar.extractall(trees.WORK / "protocol", [name for name in jar.namelist() if "/FeatureLevel" in name])
-    mixed = [new.root / module / "target/test-classes", trees.WORK / "protocol", *old.installation.glob("lib/kv-client-*"),
+    mixed = [new.root / module / "target/test-classes", *old.installation.glob("lib/kv-client-*"),
              *(each for each in new.class_path(module) if not each.name.startswith("kv-client-"))]
     tests = [(setup("old-library", new, module, mixed), "io.ratiskv.it." + name) for name in CLIENT_TESTS]
     for label, library, server in (("old-library", old, new), ("old-server", new, old), ("both-new", new, new)):

@@ -188,8 +188,7 @@ final class WriteSet {
 
   boolean deletes(ByteString key) {
     KeyWrites writes = byKey.get(key);
-    return writes != null
-        && writes.operations.get(writes.operations.size() - 1).getKind() == Operation.Kind.DELETE;
+    return writes != null && writes.operations.getLast().getKind() == Operation.Kind.DELETE;
   }
 
   /** Returns what the servers would make of a stored entry. Null stands for a missing key. */

@@ -51,36 +51,26 @@ record KeyFingerprint(String byFields, String byHash, boolean printsAlike) {
   }
 
   private static KeyFingerprint of(@Nullable Object key, int depth) {
-    if (key instanceof Enum<?> constant) {
-      return of(constant.name());
-    }
-    if (key instanceof Class<?> type) {
-      return of(type.getName());
-    }
-    if (key == null || isValue(key.getClass())) {
-      return new KeyFingerprint(String.valueOf(key), String.valueOf(key), true);
-    }
-    // A non-JDK collection inside an object may be a lazy JPA collection, which must not be loaded.
-    if (depth > 0 && !key.getClass().isArray() && !key.getClass().getName().startsWith("java.")) {
-      return ofObject(key, depth);
-    }
-    if (key instanceof Map<?, ?> map) {
-      return unordered(map.entrySet(), depth);
-    }
-    if (key instanceof Map.Entry<?, ?> entry) {
-      return join(List.of(of(entry.getKey(), depth), of(entry.getValue(), depth)), false);
-    }
-    if (key instanceof List<?> list) {
-      return join(each(list, depth), true);
-    }
-    if (key instanceof Collection<?> collection) {
-      return unordered(collection, depth);
-    }
-    if (key.getClass().isArray()) {
-      IntStream positions = IntStream.range(0, Array.getLength(key));
-      return join(positions.mapToObj(i -> of(Array.get(key, i), depth)).toList(), true);
-    }
-    return ofObject(key, depth);
+    return switch (key) {
+      case null -> new KeyFingerprint("null", "null", true);
+      case Enum<?> constant -> of(constant.name());
+      case Class<?> type -> of(type.getName());
+      case Object _ when isValue(key.getClass()) ->
+          new KeyFingerprint(String.valueOf(key), String.valueOf(key), true);
+      case Object _ when key.getClass().isArray() -> {
+        IntStream positions = IntStream.range(0, Array.getLength(key));
+        yield join(positions.mapToObj(i -> of(Array.get(key, i), depth)).toList(), true);
+      }
+      // Inside an object, a collection of another library may be lazy, and must not be loaded.
+      case Object _ when depth > 0 && !key.getClass().getName().startsWith("java.") ->
+          ofObject(key, depth);
+      case Map<?, ?> map -> unordered(map.entrySet(), depth);
+      case Map.Entry<?, ?> entry ->
+          join(List.of(of(entry.getKey(), depth), of(entry.getValue(), depth)), false);
+      case List<?> list -> join(each(list, depth), true);
+      case Collection<?> collection -> unordered(collection, depth);
+      default -> ofObject(key, depth);
+    };
   }
 
   private static boolean isValue(Class<?> type) {

@@ -65,13 +65,17 @@ final class UndoFile {
   }
 
   private boolean resolve(KvClient kv, String id) throws IOException {
-    Resolution outcome = kv.resolve(RequestId.parse(id));
-    if (outcome instanceof Resolution.Applied) {
-      write(open().size(), "\n");
-    } else if (outcome instanceof Resolution.Lost) {
-      shell.note("warning: the last commit's outcome is lost, so its keys may count as changed");
-    }
-    return outcome instanceof Resolution.Applied;
+    return switch (kv.resolve(RequestId.parse(id))) {
+      case Resolution.Applied _ -> {
+        write(open().size(), "\n");
+        yield true;
+      }
+      case Resolution.Lost _ -> {
+        shell.note("warning: the last commit's outcome is lost, so its keys may count as changed");
+        yield false;
+      }
+      case Resolution.NeverApplied _, Resolution.RefusedByLimit _ -> false;
+    };
   }
 
   Path path() {
