@@ -7,6 +7,7 @@ import static io.ratiskv.client.Messages.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.client.internal.leader.Tuning;
 import io.ratiskv.client.internal.stream.ScanTurns;
 import io.ratiskv.protocol.Limits;
 import io.ratiskv.protocol.v1.Batch;
@@ -111,18 +112,23 @@ class ManyThreadsTest {
     assertThat(valuesOf(serveBatch())).containsExactly("0", "1", "2");
   }
 
-  /** With so many calls, the write is still queued when the batch is formed. */
+  /** With so many calls and no tick, the write is still queued when the batch is formed. */
   @Test
   void aWriteThatIsInterruptedWhileItWaitsForItsTurnIsNeverSent() {
-    List<Caller<PutResult>> callers = puts(0, 100);
-    Caller<PutResult> interrupted = callers.get(40);
+    Duration hour = Duration.ofHours(1);
+    Tuning noTicks = Tuning.of(hour, hour, hour, hour, hour);
+    try (KvClient quiet = Harness.scripted(transport).tuning(noTicks).timeout(hour).build()) {
+      List<Caller<PutResult>> callers =
+          IntStream.range(0, 100).mapToObj(i -> blocked(() -> quiet.put("k", "v" + i))).toList();
+      Caller<PutResult> interrupted = callers.get(40);
 
-    interrupted.thread.interrupt();
+      interrupted.thread.interrupt();
 
-    assertThat(failure(interrupted.call, KvInterruptedException.class).outcome())
-        .isEqualTo(Outcome.NOT_APPLIED);
-    assertThat(valuesOf(serveBatch())).hasSize(99).doesNotContain("40");
-    assertThat(result(callers.getLast().call).applied()).isTrue();
+      assertThat(failure(interrupted.call, KvInterruptedException.class).outcome())
+          .isEqualTo(Outcome.NOT_APPLIED);
+      assertThat(valuesOf(serveBatch())).hasSize(99).doesNotContain("v40");
+      assertThat(result(callers.getLast().call).applied()).isTrue();
+    }
   }
 
   @Test

@@ -166,19 +166,27 @@ class ThreadKindsTest {
     kv.deleteRange(KeyRange.prefix("request/"));
   }
 
+  /** The server is new, because the entries that expire keys would also start the snapshot. */
   @Test
-  void aServerInTheApplicationTakesASnapshotWhileTheCommonPoolIsBusy() throws Exception {
+  void aServerInTheApplicationTakesASnapshotWhileTheCommonPoolIsBusy(@TempDir Path directory)
+      throws Exception {
     Semaphore gate = new Semaphore(0);
     int workers = ForkJoinPool.getCommonPoolParallelism();
-    try (KvAdmin admin = KvAdmin.withTimeout(LONG)) {
+    try (OneServer idle = new OneServer(directory, settings -> settings);
+        KvClient client = idle.client().build();
+        KvAdmin admin = KvAdmin.withTimeout(Duration.ofSeconds(15))) {
       for (int i = 0; i < workers; i++) {
         ForkJoinPool.commonPool().execute(gate::acquireUninterruptibly);
       }
       eventually(() -> gate.getQueueLength() == workers);
-      kv.put("not in a snapshot", "v");
+      client.put("not in a snapshot", "v");
 
-      assertThat(admin.staleBackup(server.endpoint(), OutputStream.nullOutputStream()))
-          .isPositive();
+      // One backup may profit from an entry of the server's start.
+      for (int i = 0; i < 3; i++) {
+        assertThat(admin.staleBackup(idle.endpoint(), OutputStream.nullOutputStream()))
+            .isPositive();
+        client.increment("backups", 1);
+      }
     } finally {
       gate.release(workers);
     }
