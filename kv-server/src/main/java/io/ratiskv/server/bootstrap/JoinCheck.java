@@ -57,7 +57,9 @@ final class JoinCheck {
   /** Returns the servers that respond as members of a cluster with this server's cluster name. */
   private List<Reply> askAll() {
     return PeerAdminClient.askOthersPatiently(
-            config, server -> new Reply(server, peers.bootstrapState(server.client().toString())))
+            config,
+            PeerAdminClient.ALL_REPLIES,
+            server -> new Reply(server, peers.bootstrapState(server.client().toString())))
         .stream()
         .filter(reply ->
             reply.state().getMember() && reply.state().getCluster().equals(config.cluster()))

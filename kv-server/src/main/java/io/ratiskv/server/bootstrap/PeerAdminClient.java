@@ -51,6 +51,9 @@ import org.jspecify.annotations.Nullable;
 public final class PeerAdminClient {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
+  /** A wait for further replies that is longer than the timeout of any query. */
+  static final Duration ALL_REPLIES = Duration.ofHours(1);
+
   /** The delay between two attempts to find the leader. */
   private static final Duration PAUSE = Duration.ofMillis(200);
 
@@ -77,23 +80,44 @@ public final class PeerAdminClient {
    * timeout. Returns the results of the calls that did not fail, in the order of the settings.
    */
   static <R> List<R> askOthers(ServerConfig config, Function<Member, R> call) {
+    return askOthers(config, ALL_REPLIES, call);
+  }
+
+  private static <R> List<R> askOthers(
+      ServerConfig config, Duration afterFirstReply, Function<Member, R> call) {
     try (ExecutorService threads =
         Executors.newThreadPerTaskExecutor(DaemonThreads.named("kv-ask-servers"))) {
       List<CompletableFuture<Optional<R>>> replies =
           config.others().stream()
               .map(member -> TaskMonitor.supplyAsync(() -> attempt(call, member), threads))
               .toList();
-      return replies.stream().flatMap(reply -> reply.join().stream()).toList();
+      for (CompletableFuture<Optional<R>> reply : replies) {
+        var _ =
+            reply.thenAccept(result -> result.ifPresent(_ -> abandon(replies, afterFirstReply)));
+      }
+      List<R> results = replies.stream().flatMap(reply -> reply.join().stream()).toList();
+      // The interrupt cancels the abandoned calls.
+      threads.shutdownNow();
+      return results;
     }
   }
 
   /**
    * Like {@link #askOthers}, but asks again if no server responds. The first call of a process
    * loads gRPC and TLS, which can use up its timeout.
+   *
+   * @param afterFirstReply how long to wait for the other servers once one has responded
    */
-  static <R> List<R> askOthersPatiently(ServerConfig config, Function<Member, R> call) {
-    List<R> replies = askOthers(config, call);
-    return replies.isEmpty() ? askOthers(config, call) : replies;
+  static <R> List<R> askOthersPatiently(
+      ServerConfig config, Duration afterFirstReply, Function<Member, R> call) {
+    List<R> replies = askOthers(config, afterFirstReply, call);
+    return replies.isEmpty() ? askOthers(config, afterFirstReply, call) : replies;
+  }
+
+  private static <R> void abandon(List<CompletableFuture<Optional<R>>> replies, Duration delay) {
+    for (CompletableFuture<Optional<R>> reply : replies) {
+      var _ = reply.completeOnTimeout(Optional.empty(), delay.toMillis(), TimeUnit.MILLISECONDS);
+    }
   }
 
   private static <R> Optional<R> attempt(Function<Member, R> call, Member member) {

@@ -6,6 +6,7 @@ import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.server.config.ServerConfig;
 import io.ratiskv.service.security.AccessRules;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -14,6 +15,9 @@ import java.util.List;
  * configured like that; for any other server, the checks do nothing.
  */
 final class RulesCheck {
+  /** How long a member waits for further replies. A hung peer must not delay its restart. */
+  private static final Duration RESTART_WAIT = Duration.ofMillis(250);
+
   private RulesCheck() {}
 
   /**
@@ -28,8 +32,8 @@ final class RulesCheck {
   }
 
   /**
-   * Checks the configured servers that run in this epoch. Waits for silent ones for two seconds, or
-   * for four if no server responds.
+   * Checks the configured servers that run in this epoch. Waits for four seconds if none responds.
+   * Otherwise a member hardly waits for silent ones, and a server that joins waits for two seconds.
    *
    * @param needsReply whether this server has yet to join. A member must restart while its peers
    *     are down
@@ -45,7 +49,9 @@ final class RulesCheck {
     PeerAdminClient cluster = peers.of(new ClusterIdentity(config.cluster(), epoch));
     List<ServerStatus> replies =
         PeerAdminClient.askOthersPatiently(
-            config, server -> cluster.status(server.client().toString()));
+            config,
+            needsReply ? PeerAdminClient.ALL_REPLIES : RESTART_WAIT,
+            server -> cluster.status(server.client().toString()));
     if (replies.isEmpty() && needsReply) {
       throw new IOException(
           config.id()

@@ -7,16 +7,20 @@ import io.ratiskv.protocol.v1.GetBootstrapStateRequest;
 import io.ratiskv.protocol.v1.GetStatusRequest;
 import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.server.config.Member;
+import io.ratiskv.service.security.AccessRules;
 import java.io.IOException;
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
 
-/** The client port of another server, which reports the state and the leader that a test sets. */
+/**
+ * The client port of another server, which reports the state, leader and rules that a test sets.
+ */
 final class StubPeer extends AdminGrpc.AdminImplBase implements AutoCloseable {
   final Member member;
   volatile BootstrapState state = BootstrapState.getDefaultInstance();
   volatile String leader = "";
+  volatile AccessRules rules = AccessRules.OPEN;
   private final Server server;
 
   StubPeer(String id) throws IOException {
@@ -34,7 +38,14 @@ final class StubPeer extends AdminGrpc.AdminImplBase implements AutoCloseable {
 
   @Override
   public void getStatus(GetStatusRequest request, StreamObserver<ServerStatus> out) {
-    out.onNext(ServerStatus.newBuilder().setLeader(leader).build());
+    out.onNext(
+        ServerStatus.newBuilder()
+            .setCluster(state.getCluster())
+            .setEpoch(state.getEpoch())
+            .setServer(member.id())
+            .setLeader(leader)
+            .addRulesDigests(rules.digest())
+            .build());
     out.onCompleted();
   }
 
