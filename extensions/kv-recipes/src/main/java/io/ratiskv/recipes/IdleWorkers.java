@@ -3,7 +3,6 @@ package io.ratiskv.recipes;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.KvInterruptedException;
-import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Watch;
 import io.ratiskv.internal.ClientLog;
 import io.ratiskv.recipes.JobClaims.Attempt;
@@ -162,7 +161,7 @@ final class IdleWorkers {
   private @Nullable Attempt rehearseDespiteOutage() {
     try {
       return claims.rehearse();
-    } catch (KvInterruptedException | LimitExceededException e) {
+    } catch (KvInterruptedException e) {
       throw e;
     } catch (KvException e) {
       LOG.debug("Could not look for due jobs; trying again", e);
