@@ -115,8 +115,7 @@ class ReleaseIT {
     for (int round = 0; round < engines.length; round++) {
       KvServer server = start(Engines.configure(config, engines[round]).build());
       try (KvClient kv = KvClient.builder().endpoints(self.client().toString()).build()) {
-        assertTheFirstCallMayNeedLevelEight(List.of(self.client().toString()));
-        new KvLog<>(kv, "~", Codec.strings()).append("a single server waits for no other");
+        assertTheFirstCallMayNeedTheNewestLevel(List.of(self.client().toString()));
         kv.put("~" + round, "write");
         assertThat(scan(self.client().toString()))
             .startsWith(withoutTtls(release.contents(recording)).toArray(String[]::new));
@@ -127,8 +126,8 @@ class ReleaseIT {
     }
   }
 
-  private static void assertTheFirstCallMayNeedLevelEight(List<String> endpoints) {
-    Transaction large = new Transaction().when("~", If.notLeased());
+  private static void assertTheFirstCallMayNeedTheNewestLevel(List<String> endpoints) {
+    Transaction large = new Transaction().when("~", If.notLeased()).putNext("~log/", new byte[0]);
     for (int i = 0; i < Limits.MAX_SMALL_TRANSACTION_PARTS; i++) {
       large.delete("~/" + i);
     }
@@ -209,7 +208,7 @@ class ReleaseIT {
 
   @ParameterizedTest
   @EnumSource
-  void aBackupOfTheReleaseBecomesAClusterWhoseQuorumServesAtOnce(Release release)
+  void aBackupOfTheReleaseBecomesAClusterWhoseQuorumServesEveryFeatureAtOnce(Release release)
       throws IOException {
     // Both engines write the same format.
     String recording = release.recordings().get(release.recordings().size() - 1);
@@ -232,7 +231,7 @@ class ReleaseIT {
     JvmServers cluster = new JvmServers();
     try (KvAdmin admin = KvAdmin.withTimeout(Eventually.TIMEOUT)) {
       cluster.startTogether(configs.subList(1, 3));
-      assertTheFirstCallMayNeedLevelEight(endpoints);
+      assertTheFirstCallMayNeedTheNewestLevel(endpoints);
       cluster.start(configs.get(0));
       for (String endpoint : endpoints) {
         Eventually.until(endpoint + " is ready", () -> admin.status(endpoint).ready());

@@ -1,5 +1,6 @@
 package io.ratiskv.statemachine.core;
 
+import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.core.map.FrozenValues;
 import java.util.List;
 
@@ -33,11 +34,13 @@ public record SnapshotView(
    * Returns the same keys and values for a new epoch of the cluster, after a restore from a backup.
    * It has no sessions and no retired servers. Leases remain until they expire. Session ids are
    * still not reused. The digest changes, so that replicas of different epochs never appear equal.
+   * Like any new cluster, it has the newest feature level.
    *
    * @param version the version after which the new epoch continues; see {@code RestoredVersion}
    */
   public SnapshotView inEpoch(long epoch, long version) {
     SnapshotSummary next = summary.inEpoch(epoch, version);
-    return new SnapshotView(next, featureLevel, time, expiringKeys, leases, List.of(), values);
+    return new SnapshotView(
+        next, FeatureLevel.NEWEST, time, expiringKeys, leases, List.of(), values);
   }
 }

@@ -1,5 +1,6 @@
 package io.ratiskv.statemachine.core.snapshot;
 
+import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.core.ClusterTime;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.map.Bytes;
@@ -25,10 +26,10 @@ public record Backup(Path file, SnapshotSummary summary) implements SnapshotSour
       SectionReader in = new SectionReader(file.toString(), bytes);
       SnapshotWriter writer = new SnapshotWriter(out);
       writer.begin(summary.inEpoch(epoch, version));
-      for (byte type = in.next(); type != SnapshotFormat.END; type = in.next()) {
-        if (type != SnapshotFormat.HEADER
-            && type != SnapshotFormat.RETIRED
-            && type != SnapshotFormat.SESSIONS) {
+      TimeSection old = TimeSection.read(in);
+      writer.time(FeatureLevel.NEWEST, old.time(), old.leases(), old.expiringKeys());
+      for (byte type = in.type(); type != SnapshotFormat.END; type = in.next()) {
+        if (type != SnapshotFormat.TIME && type != SnapshotFormat.SESSIONS) {
           writer.section(type, in.content());
         }
       }
@@ -44,20 +45,28 @@ public record Backup(Path file, SnapshotSummary summary) implements SnapshotSour
   @Override
   public SnapshotSource withoutLeases() throws IOException {
     try (InputStream bytes = open()) {
-      SectionReader in = new SectionReader(file.toString(), bytes);
+      ClusterTime time = TimeSection.read(new SectionReader(file.toString(), bytes)).time();
+      return new WithoutLeases(summary, time, this::visit);
+    }
+  }
+
+  /** What a new epoch keeps of the section {@code TIME}. */
+  private record TimeSection(ClusterTime time, int leases, long expiringKeys) {
+    /** Moves from the start of a file to the first section after the summary. */
+    static TimeSection read(SectionReader in) throws IOException {
       byte type = in.next();
       while (type == SnapshotFormat.HEADER || type == SnapshotFormat.RETIRED) {
         type = in.next();
       }
       if (type != SnapshotFormat.TIME) {
-        // The first feature level has no leases.
-        return this;
+        // The first feature level has no time, and nothing that expires.
+        return new TimeSection(ClusterTime.START, 0, 0);
       }
       CodedInputStream items = in.items();
-      int featureLevel = items.readUInt32();
+      var _ = items.readUInt32(); // The feature level.
       ClusterTime time =
           new ClusterTime(items.readUInt64(), items.readUInt64(), items.readSInt64());
-      return new WithoutLeases(summary, featureLevel, time, this::visit);
+      return new TimeSection(time, items.readUInt32(), items.readUInt64());
     }
   }
 

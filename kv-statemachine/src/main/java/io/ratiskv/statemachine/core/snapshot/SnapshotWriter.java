@@ -1,5 +1,6 @@
 package io.ratiskv.statemachine.core.snapshot;
 
+import io.ratiskv.statemachine.core.ClusterTime;
 import io.ratiskv.statemachine.core.Lease;
 import io.ratiskv.statemachine.core.PastWrites;
 import io.ratiskv.statemachine.core.Session;
@@ -82,7 +83,8 @@ public final class SnapshotWriter {
   Iterator<Session> beforeSessions(SnapshotView view) throws IOException {
     begin(view.summary());
     if (view.featureLevel() >= ReplayRules.EXPIRY) {
-      time(view);
+      time(view.featureLevel(), view.time(), view.leases().size(), view.expiringKeys());
+      leases(view.leases());
     }
     return sorted(view.sessions(), Comparator.comparingLong(Session::id)).iterator();
   }
@@ -119,16 +121,19 @@ public final class SnapshotWriter {
     return items.stream().sorted(order).toList();
   }
 
-  private void time(SnapshotView view) throws IOException {
-    items.writeUInt32NoTag(view.featureLevel());
-    items.writeUInt64NoTag(view.time().millis());
-    items.writeUInt64NoTag(view.time().term());
-    items.writeSInt64NoTag(view.time().ahead());
-    items.writeUInt32NoTag(view.leases().size());
-    items.writeUInt64NoTag(view.expiringKeys());
+  /** Writes the section that follows the summary. */
+  void time(int featureLevel, ClusterTime time, int leases, long expiringKeys) throws IOException {
+    items.writeUInt32NoTag(featureLevel);
+    items.writeUInt64NoTag(time.millis());
+    items.writeUInt64NoTag(time.term());
+    items.writeSInt64NoTag(time.ahead());
+    items.writeUInt32NoTag(leases);
+    items.writeUInt64NoTag(expiringKeys);
     endSection(SnapshotFormat.TIME);
-    for (Lease lease :
-        sorted(view.leases(), Comparator.comparing(Lease::id, Long::compareUnsigned))) {
+  }
+
+  private void leases(List<Lease> leases) throws IOException {
+    for (Lease lease : sorted(leases, Comparator.comparing(Lease::id, Long::compareUnsigned))) {
       items.writeFixed64NoTag(lease.id());
       items.writeStringNoTag(lease.principal());
       items.writeUInt64NoTag(lease.deadlineMillis());

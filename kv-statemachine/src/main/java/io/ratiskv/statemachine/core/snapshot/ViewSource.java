@@ -19,7 +19,6 @@ record ViewSource(SnapshotView view) implements SnapshotSource {
 
   @Override
   public SnapshotSource withoutLeases() throws IOException {
-    return new WithoutLeases(
-        view.summary(), view.featureLevel(), view.time(), SnapshotWriter.entriesOf(view));
+    return new WithoutLeases(view.summary(), view.time(), SnapshotWriter.entriesOf(view));
   }
 }

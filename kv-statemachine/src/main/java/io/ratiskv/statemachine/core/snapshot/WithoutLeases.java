@@ -1,5 +1,6 @@
 package io.ratiskv.statemachine.core.snapshot;
 
+import io.ratiskv.protocol.FeatureLevel;
 import io.ratiskv.statemachine.core.ClusterTime;
 import io.ratiskv.statemachine.core.SnapshotSummary;
 import io.ratiskv.statemachine.core.SnapshotView;
@@ -22,8 +23,7 @@ final class WithoutLeases implements SnapshotSource {
   private long expiringKeys;
 
   /** Walks over the entries once, because a snapshot starts with their counts. */
-  WithoutLeases(
-      SnapshotSummary summary, int featureLevel, ClusterTime time, SnapshotWriter.Walk all)
+  WithoutLeases(SnapshotSummary summary, ClusterTime time, SnapshotWriter.Walk all)
       throws IOException {
     unleased =
         visitor ->
@@ -36,7 +36,7 @@ final class WithoutLeases implements SnapshotSource {
     frame =
         new SnapshotView(
             summary.withCounts(keys, bytes),
-            featureLevel,
+            FeatureLevel.NEWEST,
             time,
             expiringKeys,
             List.of(),

@@ -220,6 +220,24 @@ class ExpirySnapshotTest {
   }
 
   @Test
+  void aBackupOfTheFirstFeatureLevelIsRestoredAtTheNewest(@TempDir Path directory)
+      throws Exception {
+    Replica replica = Replica.empty();
+    new ClientSession(replica, ALICE).send(put("a", "kept"));
+    Path file = Files.write(directory.resolve("backup"), replica.snapshot());
+    Backup backup = new Backup(file, SnapshotReader.check(file));
+    SnapshotSource fork = SnapshotSource.of(replica.state().view(Replica.TERM, replica.index()));
+
+    for (SnapshotSource source : List.of(backup, backup.withoutLeases(), fork)) {
+      ByteArrayOutputStream out = new ByteArrayOutputStream();
+      source.writeInEpoch(77, 1L << 40, out);
+      Replica next = Replica.restored(out.toByteArray());
+      assertThat(next.state().featureLevel()).isEqualTo(FeatureLevel.NEWEST);
+      assertThat(next.value("a")).isEqualTo("kept");
+    }
+  }
+
+  @Test
   void aStreamedRestoreWritesTheSameBytesAsOneFromMemory(@TempDir Path directory) throws Exception {
     Replica replica = small();
     Path file = Files.write(directory.resolve("backup"), replica.snapshot());
