@@ -1,6 +1,7 @@
 package io.ratiskv.recipes;
 
 import static io.ratiskv.recipes.Background.LONG;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.ratiskv.client.Codec;
 import io.ratiskv.client.Expiry;
@@ -15,6 +16,7 @@ import io.ratiskv.client.Transaction;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 
@@ -124,6 +126,19 @@ final class BlockingCalls {
           queue.tryTake(Duration.ofMillis(1)).ifPresent(KvWorkQueue.Job::close);
           queue.add("job");
           queue.take().finish();
+        });
+    all.put(
+        "log",
+        (kv, name) -> {
+          KvLog<String> log = new KvLog<>(kv, name, Codec.strings());
+          log.append("item");
+          assertThatExceptionOfType(CancellationException.class)
+              .isThrownBy(() ->
+                  log.follow(
+                      0,
+                      item -> {
+                        throw new CancellationException();
+                      }));
         });
     all.put(
         "group",

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * Limits the scans that wait for their first reply. Further ones start in call order. Otherwise
  * thousands of threads would open a stream each, and the server would be busy rejecting them.
  *
- * <p>A scan that has a reply needs no turn, so a caller may start a scan while it reads another.
+ * <p>A scan that has a reply needs no turn, so a caller may start a scan while it reads another. A
+ * rejected scan may be waiting for the end of that other one, so it moves to a second line.
  * Thread-safe.
  */
 public final class ScanTurns {
@@ -19,6 +20,21 @@ public final class ScanTurns {
 
   private final Set<ScanCall> starting = new HashSet<>();
   private final SequencedSet<ScanCall> waiting = new LinkedHashSet<>();
+
+  private final @Nullable ScanTurns retries;
+
+  public ScanTurns() {
+    this(new ScanTurns(null));
+  }
+
+  private ScanTurns(@Nullable ScanTurns retries) {
+    this.retries = retries;
+  }
+
+  /** Returns the line for the scans that a server has rejected; null if this is that line. */
+  @Nullable ScanTurns retries() {
+    return retries;
+  }
 
   /** Adds a new scan, and returns whether it has its turn. */
   synchronized boolean enter(ScanCall scan) {
