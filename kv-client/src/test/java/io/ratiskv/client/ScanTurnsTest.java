@@ -61,7 +61,8 @@ class ScanTurnsTest {
     lock.lock();
     try {
       Thread caller =
-          Thread.ofPlatform().start(() -> count.complete(kv.async().count(KeyRange.prefix("own/"))));
+          Thread.ofPlatform()
+              .start(() -> count.complete(kv.async().count(KeyRange.prefix("own/"))));
       await().until(() -> lock.hasQueuedThread(caller));
       others.getFirst().reply(ONE_KEY);
     } finally {
