@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /** Tests a scan that starts while other scans have all turns. */
-class ScanTurnsTest {
+class WaitingScansTest {
   private static final Duration HOUR = Duration.ofHours(1);
   private static final ScanReply ONE_KEY = ScanReply.newBuilder().setCount(1).setDone(true).build();
 
