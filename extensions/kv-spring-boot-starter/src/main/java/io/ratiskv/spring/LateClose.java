@@ -1,5 +1,6 @@
 package io.ratiskv.spring;
 
+import io.ratiskv.client.AsyncKvClient;
 import io.ratiskv.client.KvClient;
 import java.util.Deque;
 import java.util.Set;
@@ -31,6 +32,7 @@ final class LateClose
   public void postProcessMergedBeanDefinition(RootBeanDefinition bean, Class<?> type, String name) {
     boolean isOurs =
         KvClient.class.isAssignableFrom(type)
+            || AsyncKvClient.class.isAssignableFrom(type)
             || type.getName().equals(KvMemberAutoConfiguration.MEMBER_CLASS);
     if (isOurs && bean.isSingleton() && !"".equals(bean.getDestroyMethodName())) {
       // Clearing the destroy method instead could end up in the code that Spring AOT generates.
