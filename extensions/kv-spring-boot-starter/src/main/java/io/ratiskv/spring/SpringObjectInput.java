@@ -31,7 +31,13 @@ final class SpringObjectInput extends ConfigurableObjectInputStream {
     if (DATA_PACKAGES.stream().noneMatch(stored.getName()::startsWith)) {
       return stored;
     }
-    ObjectStreamClass local = ObjectStreamClass.lookup(resolveClass(stored));
+    ObjectStreamClass local;
+    try {
+      local = ObjectStreamClass.lookup(resolveClass(stored));
+    } catch (ClassNotFoundException _) {
+      // Java tolerates a missing class if it is only the value of a removed field.
+      return stored;
+    }
     boolean differsOnlyInVersion =
         local != null
             && local.getSerialVersionUID() != stored.getSerialVersionUID()

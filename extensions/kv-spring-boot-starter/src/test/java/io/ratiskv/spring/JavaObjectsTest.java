@@ -27,6 +27,7 @@ import org.springframework.security.authentication.BadCredentialsException;
 import org.springframework.security.oauth2.core.oidc.OidcIdToken;
 import org.springframework.security.oauth2.core.oidc.user.DefaultOidcUser;
 import org.springframework.util.LinkedCaseInsensitiveMap;
+import org.springframework.util.comparator.BooleanComparator;
 import org.springframework.validation.BeanPropertyBindingResult;
 import org.springframework.web.servlet.FlashMap;
 
@@ -81,6 +82,40 @@ class JavaObjectsTest {
   void anObjectWhoseFieldTypeChangedIsTreatedAsAbsent() {
     String stored = new String(trusting.write(new PriceV1()), ISO_8859_1);
     assertThat(trusting.read(stored.replace("PriceV1", "PriceV2").getBytes(ISO_8859_1))).isNull();
+  }
+
+  static final class SearchV1 implements Serializable {
+    private static final long serialVersionUID = 1;
+    Sort sort = Sort.by("name");
+  }
+
+  static final class SearchV2 implements Serializable {
+    private static final long serialVersionUID = 1;
+  }
+
+  @Test
+  void aRemovedFieldIsIgnoredEvenIfItsSpringClassIsGone() {
+    String stored = new String(trusting.write(new SearchV1()), ISO_8859_1);
+    String next = stored.replace("SearchV1", "SearchV2").replace("domain.Sort", "domain.Gone");
+    assertThat(trusting.read(next.getBytes(ISO_8859_1))).isInstanceOf(SearchV2.class);
+  }
+
+  @Test
+  void aSpringClassOfAnotherVersionIsReadOnlyIfItIsTrusted() {
+    byte[] trusted = ofAnotherVersion(new LinkedCaseInsensitiveMap<>());
+    assertThat(defaults.read(trusted)).isInstanceOf(LinkedCaseInsensitiveMap.class);
+
+    byte[] untrusted = ofAnotherVersion(BooleanComparator.TRUE_LOW);
+    assertThat(new JavaObjects(List.of("org.springframework"), null).read(untrusted)).isNotNull();
+    assertThat(defaults.read(untrusted)).isNull();
+  }
+
+  /** Serializes an object, and changes the {@code serialVersionUID} after its class's name. */
+  private static byte[] ofAnotherVersion(Object object) {
+    byte[] bytes = new JavaObjects(List.of("org.springframework"), null).write(object);
+    String name = object.getClass().getName();
+    bytes[new String(bytes, ISO_8859_1).indexOf(name) + name.length()]++;
+    return bytes;
   }
 
   @Test
