@@ -15,6 +15,7 @@ import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
+import net.javacrumbs.shedlock.spring.annotation.LockProviderToUse;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -311,6 +312,24 @@ class KvFrameworksAutoConfigurationTest {
         .withUserConfiguration(Scheduling.class, Report.class)
         .withBean(LockProvider.class, () -> lock -> Optional.empty())
         .run(context -> assertThatNoException().isThrownBy(context.getBean(Report.class)::run));
+  }
+
+  @LockProviderToUse("second")
+  static class SecondReport {
+    @SchedulerLock(name = "report")
+    public void run() {
+      throw new AssertionError("the job ran without its lock");
+    }
+  }
+
+  @Test
+  void anApplicationWithSeveralLockProvidersOfItsOwnNeedsNoName() {
+    nameless("shedlock")
+        .withUserConfiguration(Scheduling.class, SecondReport.class)
+        .withBean("first", LockProvider.class, () -> lock -> Optional.of(() -> {}))
+        .withBean("second", LockProvider.class, () -> lock -> Optional.empty())
+        .run(context ->
+            assertThatNoException().isThrownBy(context.getBean(SecondReport.class)::run));
   }
 
   @Test
