@@ -28,6 +28,9 @@ public final class Jackson2Codec<T> implements Codec<T> {
     DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_USING_DEFAULT_VALUE
   };
 
+  @SuppressWarnings("UnusedVariable") // Keeps this codec's entry in RecentCodecs.
+  private final Object cacheKey;
+
   private final JavaType type;
 
   /** Writes as the application's mapper does, so that a key finds the entry stored under it. */
@@ -36,8 +39,9 @@ public final class Jackson2Codec<T> implements Codec<T> {
   private final JsonForms<T> values;
   private final JsonUpdates<T> updates;
 
-  private Jackson2Codec(ObjectMapper original, JavaType type) {
+  private Jackson2Codec(ObjectMapper original, JavaType type, Object cacheKey) {
     ObjectMapper mapper = Jackson2Times.keepingZones(original);
+    this.cacheKey = cacheKey;
     this.type = type;
     this.keys = formsOf(original);
     this.values = formsOf(mapper);
@@ -88,7 +92,7 @@ public final class Jackson2Codec<T> implements Codec<T> {
   /** The mapper replaces these parts of itself when it is reconfigured. */
   private static <T> Codec<T> shared(ObjectMapper mapper, JavaType type) {
     return RecentCodecs.get(
-        () -> new Jackson2Codec<T>(mapper, type),
+        key -> new Jackson2Codec<T>(mapper, type, key),
         type,
         mapper,
         mapper.getSerializationConfig(),

@@ -29,6 +29,9 @@ public final class Jackson3Codec<T> implements Codec<T> {
     EnumFeature.READ_UNKNOWN_ENUM_VALUES_USING_DEFAULT_VALUE
   };
 
+  @SuppressWarnings("UnusedVariable") // Keeps this codec's entry in RecentCodecs.
+  private final Object cacheKey;
+
   private final JavaType type;
 
   /** Writes as the application's mapper does, so that a key finds the entry stored under it. */
@@ -37,8 +40,9 @@ public final class Jackson3Codec<T> implements Codec<T> {
   private final JsonForms<T> values;
   private final JsonUpdates<T> updates;
 
-  private Jackson3Codec(ObjectMapper original, JavaType type) {
+  private Jackson3Codec(ObjectMapper original, JavaType type, Object cacheKey) {
     ObjectMapper mapper = Jackson3Times.keepingZones(original);
+    this.cacheKey = cacheKey;
     this.type = type;
     this.keys = formsOf(original);
     this.values = formsOf(mapper);
@@ -87,7 +91,7 @@ public final class Jackson3Codec<T> implements Codec<T> {
   }
 
   private static <T> Codec<T> shared(ObjectMapper mapper, JavaType type) {
-    return RecentCodecs.get(() -> new Jackson3Codec<T>(mapper, type), type, mapper);
+    return RecentCodecs.get(key -> new Jackson3Codec<T>(mapper, type, key), type, mapper);
   }
 
   @Override

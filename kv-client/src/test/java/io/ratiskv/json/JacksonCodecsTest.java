@@ -4,12 +4,14 @@ import static io.ratiskv.testing.Undeclared.raise;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.InjectableValues;
 import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
@@ -19,6 +21,7 @@ import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.ratiskv.client.Codec;
 import io.ratiskv.client.DecodingException;
 import io.ratiskv.internal.KeyEncoding;
+import java.lang.ref.WeakReference;
 import java.lang.reflect.Type;
 import java.text.ParseException;
 import java.util.List;
@@ -215,6 +218,24 @@ class JacksonCodecsTest {
 
     mapper2.enable(SerializationFeature.INDENT_OUTPUT);
     assertThat(Jackson2Codec.of(mapper2, Order.class).encode(new Order("pears", 1))).contains('\n');
+  }
+
+  @Test
+  void aMapperIsCollectedEvenIfItRefersToItsCodec() {
+    WeakReference<ObjectMapper> mapper = mapperThatRefersToItsCodec();
+
+    await()
+        .until(() -> {
+          System.gc();
+          return mapper.refersTo(null);
+        });
+  }
+
+  private static WeakReference<ObjectMapper> mapperThatRefersToItsCodec() {
+    var services = new InjectableValues.Std();
+    ObjectMapper mapper = new ObjectMapper().setInjectableValues(services);
+    services.addValue("orders", Jackson2Codec.of(mapper, Order.class));
+    return new WeakReference<>(mapper);
   }
 
   sealed interface Event {}
