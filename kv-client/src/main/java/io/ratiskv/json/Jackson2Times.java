@@ -56,8 +56,12 @@ final class Jackson2Times extends BeanSerializerModifier {
         : serializer;
   }
 
+  /** With default typing, the mapper would reject a text that has no type ID. */
   private boolean replaces(JsonSerializer<?> serializer, Class<?> type) {
-    return ZonedTimes.replaces(serializer, type, text -> reader.convertValue(text, type));
+    return ZonedTimes.replaces(
+        serializer,
+        type,
+        text -> Jackson2Copy.of(reader).deactivateDefaultTyping().convertValue(text, type));
   }
 
   private static final class AsText extends StdScalarSerializer<TemporalAccessor>

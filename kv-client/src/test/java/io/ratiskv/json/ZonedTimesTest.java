@@ -16,6 +16,7 @@ import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.ratiskv.client.Codec;
 import io.ratiskv.internal.KeyEncoding;
@@ -140,5 +141,20 @@ class ZonedTimesTest {
         assertThat(text(KeyEncoding.run(() -> codec.encode(same)))).isEqualTo(text(stored.get(i)));
       }
     }
+  }
+
+  @Test
+  @SuppressWarnings("deprecation") // Only this kind of default typing covers final classes.
+  void aTimeKeepsItsRegionIfTheMapperWritesATypeIdForEveryValue() {
+    ObjectMapper mapper =
+        new ObjectMapper()
+            .findAndRegisterModules()
+            .activateDefaultTyping(
+                BasicPolymorphicTypeValidator.builder().allowIfSubType("java.time.").build(),
+                ObjectMapper.DefaultTyping.EVERYTHING);
+    Codec<ZonedDateTime> codec = Jackson2Codec.of(mapper, ZonedDateTime.class);
+    ZonedDateTime time = ZonedDateTime.parse("2026-05-01T00:30+02:00[Europe/Berlin]");
+
+    assertThat(codec.decode(codec.encode(time))).hasToString(time.toString());
   }
 }
