@@ -23,13 +23,15 @@ record JsonForms<T>(
     Function<T, byte[]> asActual,
     Function<byte[], T> reader,
     Function<byte[], T> lenientReader) {
+  private static final byte[] EMPTY_OBJECT = {'{', '}'};
+
   /**
    * Serializes a value as its declared type, unless that form is unreadable, or it loses data and
    * the JSON for the actual class is readable.
    *
    * @param isKey whether to accept an unreadable form, because entries may be stored under it
    * @throws IllegalArgumentException if only the declared form is readable, and it loses a property
-   *     of the class that it is read as
+   *     of the class that it is read as; or if a key's form is empty and unreadable
    */
   byte[] write(T value, boolean isKey) {
     if (isExact.test(value)) {
@@ -38,6 +40,13 @@ record JsonForms<T>(
     byte[] declared = attempt(asDeclared, value);
     if (declared == null) {
       return asActual.apply(value);
+    }
+    if (isKey && Arrays.equals(declared, EMPTY_OBJECT) && attempt(reader, declared) == null) {
+      throw new IllegalArgumentException(
+          "Cannot use this "
+              + value.getClass().getName()
+              + " as a key: its declared type is written as {}, so all keys would share one entry."
+              + " Add @JsonTypeInfo to that type");
     }
     byte[] actual = attempt(asActual, value);
     if (Arrays.equals(actual, declared)) {

@@ -1,6 +1,7 @@
 package io.ratiskv.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.ratiskv.json.Jackson3Codec;
 import java.time.Duration;
@@ -37,6 +38,26 @@ class JsonKeysTest {
       assertThat(KV.get(name).valueAsString()).contains("[Europe/Berlin]");
       assertThat(map.select().from(BERLIN).count()).isOne();
     }
+  }
+
+  sealed interface Account {}
+
+  record Person(String name) implements Account {}
+
+  record Bank() implements Account {}
+
+  @Test
+  void keysThatWouldAllBeWrittenAsAnEmptyObjectAreRejected() {
+    KvMap<Account, String> map =
+        KvMap.of(
+            KV, "accounts/", Jackson3Codec.of(new JsonMapper(), Account.class), Codec.strings());
+
+    for (Account key : List.of(new Person("anna"), new Bank())) {
+      assertThatIllegalArgumentException()
+          .isThrownBy(() -> map.set(key, "open"))
+          .withMessageContaining("@JsonTypeInfo");
+    }
+    assertThat(KV.get("accounts/{}").found()).isFalse();
   }
 
   @Test
