@@ -9,6 +9,7 @@ import io.ratiskv.client.DeadlineExceededException;
 import io.ratiskv.client.KeyRange;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.KvException;
 import io.ratiskv.client.KvInterruptedException;
 import io.ratiskv.client.Lease;
 import io.ratiskv.testing.Slow;
@@ -121,6 +122,25 @@ class ThreadKindsTest {
                   .as(name)
                   .singleElement()
                   .isInstanceOfAny(KvInterruptedException.class, InterruptedException.class));
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void adminCallsSucceedOrTimeOut(ThreadKind kind) throws Exception {
+    try (ThreadKind.Threads threads = kind.open(1);
+        KvAdmin patient = KvAdmin.withTimeout(LONG);
+        KvAdmin hasty = KvAdmin.withTimeout(Duration.ofMillis(100))) {
+      Callable<Throwable> calls =
+          () -> {
+            kv.put("in a backup", "v");
+            assertThat(patient.backup(server.endpoint(), OutputStream.nullOutputStream()))
+                .isPositive();
+            assertThat(patient.members(server.endpoint())).isNotNull();
+            return catchThrowable(() -> hasty.status("127.0.0.1:" + silent.getLocalPort()));
+          };
+
+      assertThat(threads.start(calls).get(1, TimeUnit.MINUTES)).isInstanceOf(KvException.class);
     }
   }
 
