@@ -24,6 +24,13 @@ public final class SeenVersion {
         Math.max(message.getRead().getVersion(), batch.getVersion() + batch.getNumbersCount() - 1));
   }
 
+  /** Forgets the former epoch's version if the new one is accepted without a comparison. */
+  void enter(Welcome first) {
+    if (!first.hasVersion()) {
+      highest.set(0);
+    }
+  }
+
   long get() {
     return highest.get();
   }
