@@ -1,9 +1,17 @@
 package io.ratiskv.client;
 
 import io.ratiskv.internal.KeyText;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /** Copies the entries of one {@link KvMap} to another, and loses nothing of them silently. */
 final class MapCopy {
+  /** The keys that one request looks up, which fit it at any length. */
+  private static final int MAX_LOOKUPS = 128;
+
   private MapCopy() {}
 
   /**
@@ -16,6 +24,7 @@ final class MapCopy {
       MapStore<K, V> target,
       MapBatch batch,
       boolean setsExpiry) {
+    Map<ByteString, ByteString> odd = new LinkedHashMap<>();
     for (Entry stored : MapViews.stored(source, false)) {
       if (!setsExpiry && stored.isExpiryKnown() && stored.expiresAfter().isPresent()) {
         throw new IllegalArgumentException(
@@ -24,8 +33,40 @@ final class MapCopy {
                     + " To drop them, call putAll on withExpiry(Expiry.never())")
                 .formatted(KeyText.quote(stored.keyBytes())));
       }
-      batch.write(target.encodeKey(source.decodeKey(stored.key())), value(stored, source, target));
+      K key = source.decodeKey(stored.key());
+      MapStore.Encoded encoded = source.keyAsEncoded(key);
+      ByteString name =
+          encoded == null ? stored.keyBytes() : source.prefix().concat(encoded.bytes());
+      if (!name.equals(stored.keyBytes())) {
+        odd.put(stored.keyBytes(), name);
+      }
+      if (odd.size() == MAX_LOOKUPS) {
+        checkStoredOnce(source, odd);
+        odd.clear();
+      }
+      batch.write(target.encodeKey(key), value(stored, source, target));
     }
+    if (!odd.isEmpty()) {
+      checkStoredOnce(source, odd);
+    }
+  }
+
+  /**
+   * Throws if a key is also stored in its current form, because one copy would replace the other.
+   *
+   * @param odd stored keys, and the different form that the codec now gives each
+   */
+  private static void checkStoredOnce(MapStore<?, ?> source, Map<ByteString, ByteString> odd) {
+    List<byte[]> names = odd.values().stream().map(ByteString::toByteArray).toList();
+    Iterator<GetResult> found = source.client().getAllBinary(names).iterator();
+    odd.forEach((stored, current) -> {
+      if (found.next().found()) {
+        throw new IllegalArgumentException(
+            ("putAll: the stored keys %s and %s stand for the same key, so the copy would lose one"
+                    + " of their values. Delete one of them with KvClient.delete, and copy again")
+                .formatted(KeyText.quote(stored), KeyText.quote(current)));
+      }
+    });
   }
 
   private static <V> byte[] value(

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.ratiskv.json.Jackson3Codec;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.PropertyNamingStrategies;
@@ -70,6 +71,24 @@ class MapCopyTest {
     assertThat(copy.expiresAfter("a")).isPresent();
     copy.withExpiry(Expiry.never()).putAll(old);
     assertThat(copy.expiresAfter("a")).isEmpty();
+  }
+
+  @Test
+  void aCopyThrowsIfAKeyIsStoredInTwoFormsUntilOneIsDeleted() {
+    var seats = KvMap.of(kv, "seats/", Codec.doubles(), Codec.strings());
+    var ordered = KvMap.of(kv, "ordered/", Codec.ordered(Double.class), Codec.strings());
+    Transaction fill = new Transaction().put("seats/1.0", "anna").put("seats/999.0", "ben");
+    IntStream.range(1, 1_000).forEach(seat -> fill.put("seats/" + seat, "former"));
+    kv.commit(fill);
+
+    for (String twice : List.of("seats/1", "seats/999")) {
+      assertThatIllegalArgumentException()
+          .isThrownBy(() -> ordered.putAll(seats))
+          .withMessageContainingAll('"' + twice + '"', '"' + twice + ".0\"", "Delete one");
+      kv.delete(twice);
+    }
+    ordered.putAll(seats);
+    assertThat(ordered).hasSize(999).containsEntry(1.0, "anna").containsEntry(999.0, "ben");
   }
 
   @Test
