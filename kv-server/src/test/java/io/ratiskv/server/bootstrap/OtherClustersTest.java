@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ratiskv.protocol.ClusterIdentity;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.protocol.v1.AdminGrpc;
 import io.ratiskv.protocol.v1.BootstrapState;
@@ -23,6 +24,7 @@ import io.ratiskv.ratis.storage.Incarnation;
 import io.ratiskv.server.config.Member;
 import io.ratiskv.server.config.RatisMapping;
 import io.ratiskv.server.config.ServerConfig;
+import io.ratiskv.server.grpc.ClusterCheck;
 import io.ratiskv.service.security.Security;
 import io.ratiskv.statemachine.core.MemoryShare;
 import java.io.IOException;
@@ -89,6 +91,7 @@ class OtherClustersTest {
                     }
                   }
                 })
+            .intercept(new ClusterCheck(() -> new ClusterIdentity(cluster, 0)))
             .build()
             .start();
     Member n1 = Member.of("n1", "127.0.0.1:" + leader.getPort(), "127.0.0.1:1");
