@@ -197,7 +197,7 @@ class LeaderElectionTest {
     assertThat(event()).isEqualTo("stops");
     Thread closing = new Thread(election::close);
     closing.start();
-    await().until(() -> closing.getState() == Thread.State.WAITING);
+    await().until(() -> closing.getState() == Thread.State.TIMED_WAITING);
     mayEnd.countDown();
     assertThat(event()).isEqualTo("busy ended");
     closing.join();
