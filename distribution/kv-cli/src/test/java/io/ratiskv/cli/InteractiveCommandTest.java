@@ -36,7 +36,7 @@ class InteractiveCommandTest {
             txn when state value "" then get path else get hello
             put "" hello          # No key, and no other one in its place
             """);
-    assertThat(run.out()).isEqualTo("C:\\new\npass!!wordpath\tC:\\new\npass!!word\n");
+    assertThat(run.out()).isEqualTo("C:\\new\npass!!wordpath\tC:\\new\\x0apass!!word\n");
     assertThat(run.err()).contains("key");
     assertThat(run.exitCode()).isNotZero();
     assertThat(shell(cluster, "get hello state").out()).isEqualTo("hello\tworld\nstate\t\n");
