@@ -9,7 +9,7 @@ import io.ratiskv.server.config.RatisMapping;
 import org.junit.jupiter.api.Test;
 
 class PackageOrderTest {
-  /** {@code RatisMapping} in {@code service} uses {@code Peer} in {@code ratis}. */
+  /** {@code RatisMapping} in {@code server} uses {@code Peer} in {@code ratis}. */
   private final JavaClasses classes =
       new ClassFileImporter().importClasses(RatisMapping.class, Peer.class);
 
@@ -17,17 +17,17 @@ class PackageOrderTest {
 
   @Test
   void aDependencyOnALowerLayerIsAllowed() {
-    assertThat(isViolated(order.layer("ratis").layer("service"))).isFalse();
+    assertThat(isViolated(order.layer("ratis").layer("server"))).isFalse();
   }
 
   @Test
   void aDependencyOnAHigherLayerIsAViolation() {
-    assertThat(isViolated(order.layer("service").layer("ratis"))).isTrue();
+    assertThat(isViolated(order.layer("server").layer("ratis"))).isTrue();
   }
 
   @Test
   void aDependencyWithinALayerIsAViolation() {
-    assertThat(isViolated(order.layer("ratis", "service"))).isTrue();
+    assertThat(isViolated(order.layer("ratis", "server"))).isTrue();
   }
 
   @Test
