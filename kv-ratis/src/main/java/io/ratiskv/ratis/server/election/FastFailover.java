@@ -83,7 +83,9 @@ public final class FastFailover {
     try {
       for (int i = 0; i < CHECKS && follows(division, leader); i++) {
         Thread.sleep(CHECK_DELAY_MILLIS);
-        if (hasExited(addresses.all(division.getRaftConf()).get(leader.toString()))) {
+        // This server may have stopped meanwhile, and must then open no connection.
+        if (follows(division, leader)
+            && hasExited(addresses.all(division.getRaftConf()).get(leader.toString()))) {
           TermIndex last = lastOf(division);
           if (last != null
               && isBestCandidate(division, leader, last)

@@ -1,6 +1,7 @@
 package io.ratiskv.ratis.server.election;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.ratiskv.ratis.AddressBook;
 import io.ratiskv.ratis.PeerGate;
@@ -8,8 +9,10 @@ import io.ratiskv.ratis.server.FakeRatis;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.SocketTimeoutException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
@@ -109,6 +112,17 @@ class FastFailoverTest {
     streamCloses();
     assertThat(voteRequests).isEmpty();
     assertThat(elections).isEmpty();
+  }
+
+  @Test
+  void aFollowerThatStopsDuringTheDelayDoesNotConnectToTheLeader() throws IOException {
+    AtomicBoolean isRunning = new AtomicBoolean(true);
+
+    new FastFailover(new PeerGate(_ -> isRunning.getAndSet(false)), AddressBook.STORED)
+        .replace(N1, division());
+
+    leaderPort.setSoTimeout(1);
+    assertThatExceptionOfType(SocketTimeoutException.class).isThrownBy(leaderPort::accept);
   }
 
   @Test
