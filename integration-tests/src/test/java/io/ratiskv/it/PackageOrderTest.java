@@ -9,11 +9,13 @@ import io.ratiskv.server.config.RatisMapping;
 import org.junit.jupiter.api.Test;
 
 class PackageOrderTest {
-  /** {@code RatisMapping} in {@code server} uses {@code Peer} in {@code ratis}. */
+  /**
+   * {@code RatisMapping} in {@code server} uses {@code service}, and {@code Peer} in {@code ratis}.
+   */
   private final JavaClasses classes =
       new ClassFileImporter().importClasses(RatisMapping.class, Peer.class);
 
-  private final PackageOrder order = PackageOrder.of("io.ratiskv");
+  private final PackageOrder order = PackageOrder.of("io.ratiskv").layer("service");
 
   @Test
   void aDependencyOnALowerLayerIsAllowed() {
