@@ -23,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A cluster of three servers in separate processes, for tests that kill, pause or upgrade servers,
@@ -83,8 +84,35 @@ public final class KvProcesses implements AutoCloseable {
       Path folder, BiFunction<String, Path, Placement> places, Engines engines) throws IOException {
     KvProcesses processes = new KvProcesses(folder, places);
     processes.runOn(engines);
-    processes.startAll();
+    Optional<Release> earlier =
+        processes.all().stream()
+            .flatMap(server -> Stream.ofNullable(server.placement().release()))
+            .findAny();
+    if (earlier.isPresent()) {
+      processes.foundAndUpgrade(earlier.get());
+    } else {
+      processes.startAll();
+    }
     return processes;
+  }
+
+  /** Servers of two feature levels cannot found a cluster, so all begin on the earlier release. */
+  private void foundAndUpgrade(Release earlier) throws IOException {
+    runFrom(earlier.classPath());
+    startAll();
+    runFrom(KvProgram.classPath());
+    try {
+      for (ServerProcess server : all()) {
+        if (server.placement().release() == null) {
+          server.kill();
+          start(server);
+        }
+      }
+      awaitAllUp();
+    } catch (IOException | RuntimeException | AssertionError e) {
+      close();
+      throw e;
+    }
   }
 
   /** Starts all servers, and waits until they have {@link Settled}. Kills them if that fails. */
