@@ -103,7 +103,7 @@ class RateLimitedCommandsTest {
     return Run.kv(environment, input.getBytes(UTF_8), arguments);
   }
 
-  /** Returns numbered lines, with double quotes in place of single ones. */
+  /** Returns numbered lines, with double quotes instead of single ones. */
   private static String lines(String format, int count) {
     return IntStream.range(0, count)
         .mapToObj(number -> format.formatted(number).replace('\'', '"') + "\n")
