@@ -1,6 +1,6 @@
 /**
  * A real cluster in the JVM of a test: {@link io.ratiskv.testkit.TestCluster}, and {@link
- * io.ratiskv.testkit.KvClusterExtension} for JUnit 5.10 or newer.
+ * io.ratiskv.testkit.KvClusterExtension} for JUnit.
  */
 @NullMarked
 package io.ratiskv.testkit;

@@ -4,7 +4,7 @@
  *
  * <p>Every server, embedded or not, serves the monitoring routes. {@code kv server} also enables
  * {@link io.ratiskv.server.http.DataApi} for {@code /kv/}, which calls the cluster through the Java
- * client. No other package of the service uses the client.
+ * client. No other package of the server uses the client.
  *
  * <p>The heap limits three things:
  *
