@@ -1,8 +1,4 @@
-# Three servers on one machine, to try them out, in plain text. First build the image (Containerfile), then:
-#   docker compose -f distribution/kv-dist/compose.yaml up -d
-#   docker compose -f distribution/kv-dist/compose.yaml exec kv-1 kv init
-#   docker compose -f distribution/kv-dist/compose.yaml exec kv-1 kv status --wait 1m
-# Run 'kv init' only the first time: it creates the cluster.
+# Three servers on one machine, to try them out, in plain text. docs/kubernetes.md has the commands.
 x-server: &server
   image: ratis-kv
   command: [server]

@@ -135,6 +135,22 @@
  *       io.ratiskv.client.ProtocolException}: the server belongs to another cluster or runs an
  *       incompatible version.
  * </ul>
+ *
+ * <p>Kotlin, Scala and Lombok can throw a checked exception without declaring it. In a listener,
+ * codec, executor or function, it has the same effect as an unchecked exception. An {@link
+ * java.lang.InterruptedException} from a decoder, cache serializer, tracer, call listener or
+ * executor also leaves the thread interrupted, so a blocking call that follows on that thread
+ * fails.
+ *
+ * <h2>Logging</h2>
+ *
+ * <p>Slow appenders do not hold up the client: the thread {@code ratiskv-log} writes the lines of
+ * its background work. If 1,024 lines are waiting, it drops further ones and later logs their
+ * number.
+ *
+ * <p>An exit of the JVM waits up to 2 s for those lines. A logging library that closes itself at
+ * exit, as {@code java.util.logging} does, can still lose them. In that case, close the client
+ * before you exit.
  */
 @NullMarked
 package io.ratiskv.client;

@@ -76,8 +76,8 @@ public final class BackupCommand implements Callable<Integer> {
       names = "--stale",
       description =
           "Back up the local state of the server in --endpoints that has applied the most. A server"
-              + " that does not respond within 20 s is passed over. This needs no quorum, but"
-              + " acknowledged writes may be missing.")
+              + " that does not respond within 20 s is passed over, and endpoints of two clusters"
+              + " are rejected. This needs no quorum, but acknowledged writes may be missing.")
   private boolean stale;
 
   @Option(names = "--continuous", description = "Keep a continuous backup in the directory FILE.")

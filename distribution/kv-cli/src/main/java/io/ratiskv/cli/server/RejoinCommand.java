@@ -35,7 +35,13 @@ import picocli.CommandLine.Option;
           + " continues like 'kv server'.",
       "Without --as, --id can remain the name that the server first had. With --auto-rejoin, a server"
           + " that has lost its data rejoins automatically.",
-      "If it is interrupted, run it again: it continues where it stopped."
+      "The new id is usually numbered: n2 becomes n2-2. It has a random suffix, as in"
+          + " kv-3-3fa94c21, if a numbered id would look like another server, and after an"
+          + " automatic rejoin.",
+      "If it is interrupted, run it again: it continues where it stopped. If n2 has already become"
+          + " n2-2, and --servers still lists it as n2 with the same addresses, the command only"
+          + " starts n2-2 with its existing data, if that data is readable. To force a new copy,"
+          + " first move the files out of the data directory."
     },
     footer = {
       "",
