@@ -10,8 +10,8 @@ import java.util.regex.Pattern;
  *
  * <p>Commands are in {@code console} blocks after {@code $}, with continuation lines after {@code
  * >}. The lines that follow a command are its expected output. A line of three dots matches any
- * lines, and three dots at the end of a line also match the rest of that line. A program is a
- * {@code java} block with a public class.
+ * lines, and three dots at the end of a line also match the rest of that line. Elsewhere they match
+ * a part of their line. A program is a {@code java} block with a public class.
  */
 record Manual(List<Command> commands, List<Program> programs) {
   private static final Pattern BLOCK = Pattern.compile("(?ms)^```(\\w+)\n(.*?)^```$");
@@ -30,13 +30,11 @@ record Manual(List<Command> commands, List<Program> programs) {
     Pattern pattern() {
       StringBuilder pattern = new StringBuilder();
       for (String expected : printed) {
-        if (expected.equals("...")) {
+        if (!expected.equals("...")) {
+          pattern.append(Pattern.quote(expected).replace("...", "\\E.*\\Q")).append('\n');
+        }
+        if (expected.endsWith("...")) {
           pattern.append("(?:.*\n)*?");
-        } else if (expected.endsWith("...")) {
-          String start = expected.substring(0, expected.length() - "...".length());
-          pattern.append(Pattern.quote(start)).append(".*\n(?:.*\n)*?");
-        } else {
-          pattern.append(Pattern.quote(expected)).append('\n');
         }
       }
       return Pattern.compile(pattern.toString());

@@ -23,14 +23,15 @@ final class ManualShell {
 
   /**
    * Unpacks the archive and creates the class data archives, which halve each command's time. The
-   * pages unpack the same files again on top of this installation.
+   * pages unpack the same files again on top of this installation. As in a clone, {@code ./kv} runs
+   * it.
    *
    * @param firstPort see {@link Ports#freeBlock}
    */
   static ManualShell install(Path folder, int firstPort) throws IOException, InterruptedException {
     Bash.run(
         folder,
-        "cp \"$1\" .; tar -xzf \"$1\"; ratis-kv-*/bin/kv --create-class-archive",
+        "cp \"$1\" .; tar -xzf \"$1\"; ln -s ratis-kv-*/bin/kv .; ./kv --create-class-archive",
         Packages.ARCHIVE);
     return new ManualShell(folder, firstPort);
   }
@@ -90,6 +91,10 @@ final class ManualShell {
     int port = Ports.freeBlock(firstPort);
     for (int i = 0; i < manual.commands().size(); i++) {
       String line = manual.commands().get(i).line();
+      if (line.startsWith("./kv dev")) {
+        script.append(inFirstTerminal(line, printed(i), port));
+        continue;
+      }
       if (line.startsWith("kv dev")) {
         script.append(elsewhere("export KV_ENDPOINTS=${KV_ENDPOINTS:-127.0.0.1:7001}\n", port));
       }
@@ -103,9 +108,31 @@ final class ManualShell {
     return script.toString();
   }
 
-  /** Replaces the manual's default ports, which may be in use, with free ones. */
+  /**
+   * Returns the commands that stand in for a terminal with {@code kv dev} in the foreground. They
+   * stop its previous cluster, and wait until the new one has printed its instructions.
+   */
+  private static String inFirstTerminal(String line, Path printed, int port) {
+    return """
+    [ -z "${dev:-}" ] || { kill $dev; wait $dev; } || exit
+    export KV_ENDPOINTS=%1$s
+    : > %3$s
+    %2$s >> %3$s 2>&1 & dev=$!
+    until grep -q Ctrl-C %3$s; do kill -0 $dev || { cat %3$s; exit 1; }; sleep 0.1; done
+    """
+        .formatted(
+            elsewhere("127.0.0.1:7001,127.0.0.1:7002,127.0.0.1:7003", port),
+            elsewhere(line, port),
+            printed);
+  }
+
+  /**
+   * Replaces the manual's default ports, which may be in use, with free ones. The data directory of
+   * {@code kv dev} is named after its port.
+   */
   private static String elsewhere(String line, int port) {
     return line.replace("kv dev", "kv dev --port " + (port + 1))
+        .replace("kv-data/", "kv-data-" + (port + 1) + "/")
         .replace(":700", ":" + port / 10)
         .replace(":710", ":" + (port / 10 + 10))
         .replace(":720", ":" + (port / 10 + 20));
