@@ -110,6 +110,13 @@ class JavaObjectsTest {
     assertThat(defaults.read(untrusted)).isNull();
   }
 
+  @Test
+  void aSpringClassOfAnotherVersionIsNotReadIfAnUnknownFieldHasChanged() {
+    String stored = new String(ofAnotherVersion(new LinkedCaseInsensitiveMap<>()), ISO_8859_1);
+    assertThat(defaults.read(stored.replace("targetMap", "formerMap").getBytes(ISO_8859_1)))
+        .isNull();
+  }
+
   /** Serializes an object, and changes the {@code serialVersionUID} after its class's name. */
   private static byte[] ofAnotherVersion(Object object) {
     byte[] bytes = new JavaObjects(List.of("org.springframework"), null).write(object);
