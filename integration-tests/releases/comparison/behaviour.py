@@ -22,7 +22,7 @@ Result = namedtuple("Result", "status method message")
 
 def setup(label, tree, module, class_path, *flags):
     return Setup(label, tree.root / module, trees.joined([*class_path, trees.PROGRAMS]), (
-        *(flag for flag in tree.setting(".", "argLine").split() if flag.startswith("-")),
+        *(flag for flag in tree.setting(".", "argLine").split() if flag.startswith("-") and "${" not in flag),
         f"-Dlogback.configurationFile={tree.root}/.mvn/logback-test.xml",
         "-ea", "-Djunit.jupiter.execution.timeout.default=6m", *flags))
 
@@ -115,7 +115,9 @@ def old_library(old, new, match):
     mixed = [new.root / module / "target/test-classes", *old.installation.glob("lib/kv-client-*"),
              *(each for each in new.class_path(module) if not each.name.startswith("kv-client-"))]
     tests = [(setup("old-library", new, module, mixed), "io.ratiskv.it." + name) for name in CLIENT_TESTS]
+    # The stories' proxy uses today's class for an address, which 0.15.0 has in another package.
+    addresses = new.root / "kv-server/target/classes"
     for label, library, server in (("old-library", old, new), ("old-server", new, old), ("both-new", new, new)):
-        tests.append((setup(label, old, module, library.class_path(module), f"-Dkv.launcher={server.launcher}"),
+        tests.append((setup(label, old, module, [*library.class_path(module), addresses], f"-Dkv.launcher={server.launcher}"),
                       trees.PACKAGE + "OutageStories"))
     return run([test for test in tests if match.search(test[1])], trees.exceptions())

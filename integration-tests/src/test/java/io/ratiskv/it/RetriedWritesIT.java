@@ -73,30 +73,33 @@ class RetriedWritesIT {
         1L,
         0L,
         1L);
-    write(
-        session,
-        new Transaction()
-            .when(key, If.absent())
-            .when(counter, If.value("5"))
-            .put(key, "back")
-            .increment(counter, 1)
-            .putNext(key + " log/", new byte[1])
-            .get(counter)
-            .otherwise()
-            .get(key),
-        1);
+    Operation.Builder last =
+        operation(
+            new Transaction()
+                .when(key, If.absent())
+                .when(counter, If.value("5"))
+                .put(key, "back")
+                .increment(counter, 1)
+                .get(counter)
+                .otherwise()
+                .get(key));
+    // Added without the client, because releases/compare runs this test with the previous one.
+    last.getTransactionBuilder()
+        .addThenBuilder()
+        .setKind(Operation.Kind.PUT_NEXT)
+        .setKey(ByteString.copyFromUtf8(key + " log/"));
+    write(session, Messages.operations(last.build()), 1L);
     assertThat(second).isGreaterThan(first);
   }
 
+  private static Operation.Builder operation(Transaction transaction) {
+    return Operation.newBuilder()
+        .setKind(Operation.Kind.TRANSACTION)
+        .setTransaction(TransactionParts.of(transaction));
+  }
+
   private long write(RawSession session, Transaction transaction, long number) {
-    return write(
-        session,
-        Messages.operations(
-            Operation.newBuilder()
-                .setKind(Operation.Kind.TRANSACTION)
-                .setTransaction(TransactionParts.of(transaction))
-                .build()),
-        number);
+    return write(session, Messages.operations(operation(transaction).build()), number);
   }
 
   /**
