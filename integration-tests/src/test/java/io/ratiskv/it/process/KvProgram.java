@@ -22,8 +22,7 @@ import java.util.stream.Collectors;
  * Runs {@code kv} in a separate process, from the classes of this build.
  *
  * <p>The tests start hundreds of servers. Like the launcher, they use a class data sharing archive,
- * which halves the startup time. They also skip bytecode verification; that matters most to the
- * programs of earlier releases, which cannot use the archive.
+ * which halves the startup time.
  */
 final class KvProgram {
   private static final String MAIN = "io.ratiskv.cli.Kv";
@@ -32,9 +31,7 @@ final class KvProgram {
           "-Xmx256m",
           "-XX:+UseSerialGC",
           "-XX:TieredStopAtLevel=1",
-          "-XX:CompileThresholdScaling=5",
-          "-XX:+UnlockDiagnosticVMOptions",
-          "-XX:-BytecodeVerificationRemote");
+          "-XX:CompileThresholdScaling=5");
   private static final Path HERE = Path.of("").toAbsolutePath();
   private static final List<String> ARCHIVE = archive();
 
