@@ -22,6 +22,9 @@ final class WaitingJobs {
   /** How often busy workers, which have no watch, look for new waiting jobs. */
   private static final long LOOK_MILLIS = 1_000;
 
+  /** The pause after a rejected promotion. Each one carries its jobs into the Raft log. */
+  private static final long PAUSE_MILLIS = 5_000;
+
   private final KvClient kv;
   private final JobKeys keys;
   private final JobClock clock;
@@ -32,6 +35,8 @@ final class WaitingJobs {
   private volatile long lastLookMillis = -LOOK_MILLIS;
 
   private volatile long firstDueMillis = NEVER;
+
+  private volatile long rejectedMillis = -PAUSE_MILLIS;
 
   WaitingJobs(KvClient kv, JobKeys keys, JobClock clock) {
     this.kv = kv;
@@ -48,28 +53,34 @@ final class WaitingJobs {
     }
     try {
       var _ = promote();
-    } catch (LimitExceededException e) {
-      // The disk is full, and finishing the jobs that are free is what frees space.
-      LOG.debug("Could not promote due jobs; trying again later", e);
-      firstDueMillis = NEVER;
     } finally {
       isBusyWorkerLooking.set(false);
     }
   }
 
   /**
-   * Promotes some jobs if any is due. Otherwise it only reads one key.
+   * Promotes some jobs if any is due. Otherwise it only reads one key. If an exhausted disk rejects
+   * the promotion, the jobs count as waiting for a few more seconds.
    *
    * @return when the first waiting job was due before this call, or {@link #NEVER}
    */
   long promote() {
     lastLookMillis = clock.millis();
     long first = readFirstDue();
-    firstDueMillis = first;
-    if (clock.isDue(first)) {
+    firstDueMillis = afterPause(first);
+    if (clock.isDue(afterPause(first))) {
       promotion.run();
     }
-    return first;
+    return afterPause(first);
+  }
+
+  private long afterPause(long dueMillis) {
+    return isPaused() ? Math.max(dueMillis, rejectedMillis + PAUSE_MILLIS) : dueMillis;
+  }
+
+  private boolean isPaused() {
+    long since = clock.millis() - rejectedMillis;
+    return since >= 0 && since < PAUSE_MILLIS;
   }
 
   private long readFirstDue() {
@@ -105,6 +116,11 @@ final class WaitingJobs {
         throw e;
       }
     }
-    moves.commit(kv);
+    try {
+      moves.commit(kv);
+    } catch (LimitExceededException e) {
+      LOG.warn("Jobs that are due have to wait until the cluster has space", e);
+      rejectedMillis = clock.millis();
+    }
   }
 }
