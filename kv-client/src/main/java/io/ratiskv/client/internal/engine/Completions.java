@@ -143,6 +143,11 @@ public final class Completions {
     return !settled.isEmpty() && settled.get(0).isDirect();
   }
 
+  /** Returns whether this step has settled several calls, the first for a virtual thread. */
+  boolean wakesVirtualThreads() {
+    return settled.size() > 1 && settled.getFirst().blocksVirtualThread();
+  }
+
   /** Returns whether any settled call still waits for its future to be completed. */
   boolean hasUndelivered() {
     return !deliveries.isEmpty();

@@ -27,6 +27,7 @@ public abstract sealed class PendingCall<A> permits PendingRead, PendingResolve,
   private final long createdNanos = System.nanoTime();
   private final long timeoutNanos;
   private final boolean direct;
+  private final boolean isFromVirtualThread = Thread.currentThread().isVirtual();
 
   /** The caller's future. Written before the call is submitted, as is the next field. */
   private CompletableFuture<?> future = NO_CALLER;
@@ -104,6 +105,11 @@ public abstract sealed class PendingCall<A> permits PendingRead, PendingResolve,
 
   final boolean isDirect() {
     return direct;
+  }
+
+  /** Returns whether a virtual thread waits for the leader's response to this call. */
+  final boolean blocksVirtualThread() {
+    return direct && isFromVirtualThread && !isStale();
   }
 
   final long ticket() {

@@ -44,6 +44,11 @@ public record Tuning(
     return (1 + Math.min(extensions, MAX_EXTENSIONS)) * silenceNanos;
   }
 
+  /** Returns how long a virtual thread's call may wait for others: 1 ms by default. */
+  public long holdNanos() {
+    return minBackoffNanos / 10;
+  }
+
   public static Tuning of(
       Duration silence, Duration stall, Duration sweep, Duration minBackoff, Duration maxBackoff) {
     return new Tuning(
