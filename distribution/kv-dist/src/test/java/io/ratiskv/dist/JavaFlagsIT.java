@@ -44,6 +44,27 @@ class JavaFlagsIT {
     assertThat(directory.resolve("out")).isEmptyFile();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "KV_SERVER_JAVA_OPTS=-Xmx64m, 5, 20, true",
+    "KV_SERVER_JAVA_OPTS=-XX:MinHeapFreeRatio=80, 80, 100, false",
+    "KV_JAVA_OPTS=-XX:MaxHeapFreeRatio=2, 0, 2, false",
+    "JAVA_TOOL_OPTIONS=-Xminf0.3 -XX:MaxHeapFreeRatio=50, 30, 50, false"
+  })
+  void aServerStartsWithTheUsersFreeRatiosAndThenLeavesThemAlone(
+      String setting, int min, int max, boolean grows) throws Exception {
+    String printed =
+        run(
+            "env \"$1\" JDK_JAVA_OPTIONS='-XX:+PrintFlagsFinal -XshowSettings:properties'"
+                + " bin/kv server --help 2>&1",
+            setting);
+
+    assertThat(printed)
+        .containsPattern(" MinHeapFreeRatio += " + min + " ")
+        .containsPattern(" MaxHeapFreeRatio += " + max + " ");
+    assertThat(printed.contains("kv.heap.grows = true")).isEqualTo(grows);
+  }
+
   @Test
   void checkingTheFlagsStartsNoAgentAndOpensNoLogOfAServer() throws Exception {
     String script =

@@ -20,7 +20,7 @@ final class IdleMemory {
   private static final long IDLE_OPERATIONS = 1_000;
 
   /** Fewer operations since the last collection have not grown the heap much. */
-  private static final long BURST_OPERATIONS = 50_000;
+  static final long BURST_OPERATIONS = 50_000;
 
   private static final long MAX_DATA_BYTES = 32 << 20;
 
@@ -32,9 +32,14 @@ final class IdleMemory {
     this.collect = collect;
   }
 
+  /** Returns how many operations and reads of a key these servers have executed. */
+  static long operations(List<ServerStatus> servers) {
+    return servers.stream().mapToLong(s -> s.getOperations() + s.getKeysRead()).sum();
+  }
+
   /** Collects if these servers, which are all that share the heap, have become idle. */
   void check(List<ServerStatus> servers) {
-    long operations = servers.stream().mapToLong(s -> s.getOperations() + s.getKeysRead()).sum();
+    long operations = operations(servers);
     long recent = operations - lastOperations;
     lastOperations = operations;
     if (recent >= IDLE_OPERATIONS) {

@@ -4,6 +4,7 @@ import io.ratiskv.cli.console.CommandException;
 import io.ratiskv.cli.console.ExitCode;
 import io.ratiskv.cli.console.Shell;
 import io.ratiskv.cli.console.ShellWords;
+import io.ratiskv.protocol.v1.ServerStatus;
 import io.ratiskv.ratis.storage.DataDirectoryException;
 import io.ratiskv.server.KvServer;
 import io.ratiskv.server.bootstrap.Rejoin;
@@ -13,6 +14,7 @@ import io.ratiskv.statemachine.runtime.Fatal;
 import io.ratiskv.statemachine.runtime.TaskThread;
 import io.ratiskv.statemachine.snapshot.DamagedSnapshotsException;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +24,7 @@ import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /** Servers in this JVM. */
 public final class LocalServers implements Servers {
@@ -60,7 +63,10 @@ public final class LocalServers implements Servers {
       servers.startAll(configs);
       // With a shorter timeout, the pause of a full collection could cause an election.
       if (configs.get(0).electionTimeout().compareTo(ServerConfig.DEFAULT_ELECTION_TIMEOUT) >= 0) {
-        servers.releaseMemoryWhenIdle();
+        servers.checkEvery(IdleMemory.PERIOD, new IdleMemory(System::gc)::check);
+      }
+      if (Boolean.getBoolean(BusyHeap.PROPERTY)) {
+        servers.checkEvery(BusyHeap.PERIOD, BusyHeap.ofThisJvm()::check);
       }
       return servers;
     } catch (CommandException e) {
@@ -102,14 +108,12 @@ public final class LocalServers implements Servers {
     return servers.get(0).server();
   }
 
-  private void releaseMemoryWhenIdle() {
-    IdleMemory memory = new IdleMemory(System::gc);
-    long period = IdleMemory.PERIOD.toMillis();
+  private void checkEvery(Duration period, Consumer<List<ServerStatus>> check) {
     var _ =
         timer.scheduleWithFixedDelay(
-            () -> memory.check(servers.stream().map(each -> each.server.status().now()).toList()),
-            period,
-            period,
+            () -> check.accept(servers.stream().map(each -> each.server.status().now()).toList()),
+            period.toMillis(),
+            period.toMillis(),
             TimeUnit.MILLISECONDS);
   }
 
