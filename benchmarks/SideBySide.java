@@ -55,6 +55,11 @@ public class SideBySide implements ClientFactory {
     }
 
     @Override
+    public void blockingPut(byte[] key, byte[] value) {
+      kv.put(key, value);
+    }
+
+    @Override
     public CompletableFuture<byte[]> get(byte[] key) {
       return kv.async().get(key).thenApply(Client::valueOrNull);
     }

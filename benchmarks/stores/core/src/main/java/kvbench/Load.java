@@ -62,7 +62,7 @@ final class Load implements AutoCloseable {
 
   void start() {
     for (Slot s : slots) {
-      s.pump();
+      s.begin();
     }
   }
 
@@ -132,6 +132,14 @@ final class Load implements AutoCloseable {
       this.random = new SplittableRandom(seed * 7919L + System.nanoTime());
     }
 
+    void begin() {
+      if (workload.mix == Workload.Mix.BLOCKING) {
+        Thread.startVirtualThread(this::pump);
+      } else {
+        pump();
+      }
+    }
+
     /**
      * Loops in this thread while responses are available immediately, so that the stack does not
      * grow.
@@ -184,7 +192,7 @@ final class Load implements AutoCloseable {
       if (stopped) {
         ended.countDown();
       } else {
-        later.schedule(this::pump, 10, TimeUnit.MILLISECONDS); // Back off after errors.
+        later.schedule(this::begin, 10, TimeUnit.MILLISECONDS); // Back off after errors.
       }
       return false;
     }

@@ -2,13 +2,16 @@ package kvbench;
 
 import java.util.concurrent.CompletableFuture;
 
-/**
- * One client of a key-value store. All operations are asynchronous and must not block the caller.
- */
+/** One client of a key-value store. An operation that returns a future must not block. */
 public interface Target extends AutoCloseable {
 
   /** Writes a key. Completes only once the store's quorum has the write on disk. */
   CompletableFuture<?> put(byte[] key, byte[] value);
+
+  /** Writes a key, and waits for the result. */
+  default void blockingPut(byte[] key, byte[] value) {
+    put(key, value).join();
+  }
 
   /**
    * Writes a key that is probably new. This is a hint for stores that separate create and update.

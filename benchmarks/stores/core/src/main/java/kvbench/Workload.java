@@ -13,6 +13,8 @@ final class Workload {
     PUT,
     GET,
     STALE,
+    /** Puts from virtual threads that wait for each result. */
+    BLOCKING,
     MIXED,
     APPEND
   }
@@ -85,6 +87,10 @@ final class Workload {
     int k = nextKey(random);
     if (read) {
       return mix == Mix.STALE ? target.staleGet(keys[k]) : target.get(keys[k]);
+    }
+    if (mix == Mix.BLOCKING) {
+      target.blockingPut(keys[k], values[random.nextInt(values.length)]);
+      return CompletableFuture.completedFuture(null);
     }
     if (mix == Mix.APPEND) {
       return target.append(appendKeys[k], pieces[random.nextInt(pieces.length)]);
