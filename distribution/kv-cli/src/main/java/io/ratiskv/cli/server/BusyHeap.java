@@ -6,6 +6,7 @@ import io.ratiskv.statemachine.snapshot.StorageConfig;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
@@ -35,6 +36,9 @@ final class BusyHeap {
 
   private static final int DATA_FACTOR = 4;
 
+  private static final String MIN_FLAG = "MinHeapFreeRatio";
+  private static final String MAX_FLAG = "MaxHeapFreeRatio";
+
   /** The launcher's ratios, and the highest ratio of a busy server, in percent. */
   private static final int TIGHT_MIN = 5;
 
@@ -52,12 +56,24 @@ final class BusyHeap {
     this.setFlag = setFlag;
   }
 
-  static BusyHeap ofThisJvm() {
-    return new BusyHeap(
-        Runtime.getRuntime()::totalMemory,
-        (name, value) ->
-            ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
-                .setVMOption(name, value));
+  /**
+   * Returns the instance for this JVM. Empty if the JVM cannot change its ratios, or has others
+   * than the launcher's, which does not see the user's flags in a file.
+   */
+  static Optional<BusyHeap> ofThisJvm() {
+    try {
+      return ManagementFactory.getPlatformMXBeans(HotSpotDiagnosticMXBean.class).stream()
+          .filter(jvm -> ratio(jvm, MIN_FLAG) == TIGHT_MIN && ratio(jvm, MAX_FLAG) == TIGHT_MAX)
+          .findAny()
+          .map(jvm -> new BusyHeap(Runtime.getRuntime()::totalMemory, jvm::setVMOption));
+    } catch (LinkageError | IllegalArgumentException _) {
+      // The runtime lacks the module jdk.management, or is not HotSpot.
+      return Optional.empty();
+    }
+  }
+
+  private static int ratio(HotSpotDiagnosticMXBean jvm, String flag) {
+    return Integer.parseInt(jvm.getVMOption(flag).getValue());
   }
 
   /** Adapts the free ratios to the load of these servers, which are all that share the heap. */
@@ -70,13 +86,13 @@ final class BusyHeap {
       calmPeriods = 0;
       burstOperations += recent;
       if (isGrowing()) {
-        setFlag.accept("MaxHeapFreeRatio", Integer.toString(BUSY_MAX));
-        setFlag.accept("MinHeapFreeRatio", Integer.toString(missingPercent(servers)));
+        setFlag.accept(MAX_FLAG, Integer.toString(BUSY_MAX));
+        setFlag.accept(MIN_FLAG, Integer.toString(missingPercent(servers)));
       }
     } else if (burstOperations > 0 && ++calmPeriods == CALM_PERIODS) {
       if (isGrowing()) {
-        setFlag.accept("MinHeapFreeRatio", Integer.toString(TIGHT_MIN));
-        setFlag.accept("MaxHeapFreeRatio", Integer.toString(TIGHT_MAX));
+        setFlag.accept(MIN_FLAG, Integer.toString(TIGHT_MIN));
+        setFlag.accept(MAX_FLAG, Integer.toString(TIGHT_MAX));
       }
       burstOperations = 0;
     }

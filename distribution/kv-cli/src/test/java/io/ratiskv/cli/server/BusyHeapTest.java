@@ -1,12 +1,19 @@
 package io.ratiskv.cli.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.protocol.v1.ServerStatus;
+import io.ratiskv.testing.Slow;
+import java.io.InputStream;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BusyHeapTest {
   private static final long MIB = 1 << 20;
@@ -62,6 +69,33 @@ class BusyHeapTest {
     }
   }
 
+  @Slow
+  @ParameterizedTest
+  @CsvSource({
+    "-XX:+UseG1GC, changed",
+    "-XX:MaxHeapFreeRatio=50, left alone",
+    "--limit-modules=java.se, left alone"
+  })
+  void onlyTheLaunchersRatiosAreChangedAndOnlyIfTheJvmAllowsIt(String flag, String expected)
+      throws Exception {
+    Process process =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:MinHeapFreeRatio=5",
+                "-XX:MaxHeapFreeRatio=20",
+                flag,
+                "-cp",
+                System.getProperty("java.class.path"),
+                Burst.class.getName())
+            .redirectErrorStream(true)
+            .start();
+    try (InputStream printed = process.getInputStream()) {
+      assertThat(new String(printed.readAllBytes(), UTF_8)).endsWith(expected);
+    } finally {
+      process.destroyForcibly();
+    }
+  }
+
   private void periods(long count, long operationsEach) {
     for (int i = 0; i < count; i++) {
       heap.check(List.of(server.setOperations(server.getOperations() + operationsEach).build()));
@@ -76,5 +110,18 @@ class BusyHeapTest {
 
   private List<Integer> ratios() {
     return List.of(flags.get("MinHeapFreeRatio"), flags.get("MaxHeapFreeRatio"));
+  }
+
+  /** Reports a burst, and prints what has happened to the ratios of its JVM. */
+  static final class Burst {
+    private Burst() {}
+
+    public static void main(String[] arguments) {
+      List<ServerStatus> busy = List.of(ServerStatus.newBuilder().setOperations(100_000).build());
+      Optional<BusyHeap> heap = BusyHeap.ofThisJvm();
+      heap.ifPresent(it -> it.check(busy));
+      System.out.print(
+          heap.isEmpty() ? "left alone" : BusyHeap.ofThisJvm().isEmpty() ? "changed" : "tight");
+    }
   }
 }
