@@ -64,9 +64,10 @@ public final class LocalServers implements Servers {
       // With a shorter timeout, the pause of a full collection could cause an election.
       if (configs.get(0).electionTimeout().compareTo(ServerConfig.DEFAULT_ELECTION_TIMEOUT) >= 0) {
         servers.checkEvery(IdleMemory.PERIOD, new IdleMemory(System::gc)::check);
-      }
-      if (Boolean.getBoolean(BusyHeap.PROPERTY)) {
-        servers.checkEvery(BusyHeap.PERIOD, BusyHeap.ofThisJvm()::check);
+        // Without that collection, a heap that has grown would stay large.
+        if (Boolean.getBoolean(BusyHeap.PROPERTY)) {
+          BusyHeap.ofThisJvm().ifPresent(heap -> servers.checkEvery(BusyHeap.PERIOD, heap::check));
+        }
       }
       return servers;
     } catch (CommandException e) {
