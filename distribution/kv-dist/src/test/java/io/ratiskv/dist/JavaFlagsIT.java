@@ -63,6 +63,7 @@ class JavaFlagsIT {
         .containsPattern(" MinHeapFreeRatio += " + min + " ")
         .containsPattern(" MaxHeapFreeRatio += " + max + " ");
     assertThat(printed.contains("kv.heap.grows = true")).isEqualTo(grows);
+    assertThat(printed).containsPattern(" ShrinkHeapInSteps += " + !grows + " ");
   }
 
   @Test
