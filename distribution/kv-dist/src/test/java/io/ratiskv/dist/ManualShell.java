@@ -153,8 +153,7 @@ final class ManualShell {
         .environment()
         .put(
             "KV_JAVA_OPTS",
-            "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5"
-                + " -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote");
+            "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=5");
     Process process = builder.start();
     try {
       boolean ended = process.waitFor(MINUTES_PER_PAGE, TimeUnit.MINUTES);
