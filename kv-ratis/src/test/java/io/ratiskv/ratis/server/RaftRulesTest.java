@@ -141,6 +141,19 @@ class RaftRulesTest extends ScriptedLeader {
     appendAndAwait(entries(2, 9, 1));
   }
 
+  @Slow
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aServerTellsItsLeaderToSkipAFirstEntryThatItsSnapshotCovers(boolean checked)
+      throws Exception {
+    start(checked);
+    installAndAwait(chunk(true));
+
+    send(entries(2, 1, 1).clearPreviousLog());
+
+    assertThat(reply()).isNotNull().matches(r -> r.equals(AppendResult.INCONSISTENCY) == checked);
+  }
+
   /** Ratis drops the queued write, and then never replies on that stream again. */
   @Slow
   @ParameterizedTest

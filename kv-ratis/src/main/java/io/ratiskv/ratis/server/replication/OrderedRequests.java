@@ -135,7 +135,7 @@ public final class OrderedRequests {
     List<LogEntryProto> entries = request.getEntriesList();
     // Ratis rejects committed entries, and tells the leader to skip them.
     if (entries.get(0).getIndex() <= log.getLastCommittedIndex()) {
-      return request;
+      return withPreviousEntry(request);
     }
     int known = 0;
     while (known < entries.size() && log.contains(TermIndex.valueOf(entries.get(known)))) {
@@ -147,6 +147,21 @@ public final class OrderedRequests {
             .clearEntries()
             .addAllEntries(entries.subList(known, entries.size()))
             .setPreviousLog(TermIndex.valueOf(entries.get(known - 1)).toProto())
+            .build();
+  }
+
+  /**
+   * Names a previous entry in a request that will be rejected, so its term is never compared. A
+   * leader names none after the snapshot that it believes the follower to have. If the follower has
+   * a later one, Ratis throws ({@code ServerImplUtils.assertEntries}), and the leader repeats the
+   * request without end.
+   */
+  private static AppendEntriesRequestProto withPreviousEntry(AppendEntriesRequestProto request) {
+    LogEntryProto first = request.getEntries(0);
+    return request.hasPreviousLog() || first.getIndex() == RaftLog.LEAST_VALID_LOG_INDEX
+        ? request
+        : request.toBuilder()
+            .setPreviousLog(TermIndex.valueOf(first.getTerm(), first.getIndex() - 1).toProto())
             .build();
   }
 
