@@ -26,6 +26,7 @@ class OrderlyStopIT {
   void aStopSyncsTheLastCommitRecord() throws IOException {
     Path events = directory.resolve("events.jfr");
     Path record;
+    long earlier;
     try (Recording recording = new Recording();
         Servers servers = new Servers(directory, Servers.members(1))) {
       recording.enable("jdk.FileWrite").withThreshold(Duration.ZERO);
@@ -39,12 +40,14 @@ class OrderlyStopIT {
           kv.put("key", "value");
         }
         Eventually.until("the index has two digits", () -> Directories.recorded(record) >= 10);
+        earlier = Directories.recorded(record);
         kv.put("key", "last");
       }
       servers.stop(0);
       recording.dump(events);
     }
 
+    assertThat(Directories.recorded(record)).isGreaterThan(earlier);
     assertThat(
             RecordingFile.readAllEvents(events).stream()
                 .filter(
