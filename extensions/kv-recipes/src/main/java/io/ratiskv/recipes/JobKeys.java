@@ -30,9 +30,10 @@ import org.jspecify.annotations.Nullable;
  * 4, 4, 4 and 12 hexadecimal digits. Stored jobs of releases up to 0.2.0 have a random UUID there.
  * HASH is the first 96 bits of the SHA-256 of the ID in UTF-8.
  *
- * <p>Both keys of a job have the same length, so a job can become due in a full store. The key of
- * an ID sorts first, so that an import writes it before a worker can finish its job. Workers of
- * 0.15.0 would lose the ID in a retry, and the {@code +} hides the job from them.
+ * <p>Both keys of a job have the same length, so a job can become due in a full store. A job that
+ * is claimed while it waits has the same claim and counter as after its move. The key of an ID
+ * sorts first, so that an import writes it before a worker can finish its job. Workers of 0.15.0
+ * would lose the ID in a retry, and the {@code +} hides the job from them.
  */
 final class JobKeys {
   static final String CLAIM = "/worker";
@@ -150,6 +151,11 @@ final class JobKeys {
             + job.substring(ID_MARK_OFFSET - 4, ID_MARK_OFFSET)
             + job.substring(ID_MARK_OFFSET + 1)
         : null;
+  }
+
+  /** Returns the key that a job has once it is due, given either of its keys. */
+  String promoted(String key) {
+    return dueKey(jobOf(key));
   }
 
   /** Returns the key under which a job waits until another time. */

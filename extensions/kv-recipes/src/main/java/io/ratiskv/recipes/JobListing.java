@@ -3,6 +3,8 @@ package io.ratiskv.recipes;
 import io.ratiskv.client.Entry;
 import io.ratiskv.recipes.KvWorkQueue.Item;
 import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.stream.Gatherer;
 import java.util.stream.Gatherer.Downstream;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +16,8 @@ final class JobListing {
   /** The last job that was read, while its counter may still follow. */
   private @Nullable Entry job;
 
-  private int tries;
+  /** The claim counters by key. That of a waiting job is read long before the job. */
+  private final Map<String, Entry> counters = new HashMap<>();
 
   private JobListing(JobKeys keys) {
     this.keys = keys;
@@ -30,9 +33,8 @@ final class JobListing {
     if (keys.isJob(key) || keys.isWaiting(key)) {
       flush(items);
       job = entry;
-      tries = 0;
-    } else if (job != null && key.equals(job.keyAsString() + JobKeys.TRIES)) {
-      tries = JobClaims.tries(Long.parseLong(entry.valueAsString()));
+    } else if (key.endsWith(JobKeys.TRIES)) {
+      counters.put(key, entry);
     }
     return !items.isRejecting();
   }
@@ -40,6 +42,8 @@ final class JobListing {
   private void flush(Downstream<? super Item> items) {
     if (job != null) {
       String key = job.keyAsString();
+      Entry counter = counters.remove(keys.promoted(key) + JobKeys.TRIES);
+      int tries = counter == null ? 0 : JobClaims.tries(Long.parseLong(counter.valueAsString()));
       Instant due = Instant.ofEpochMilli(keys.dueMillis(key));
       var _ = items.push(new Item(job, due, keys.earlierAttempts(key) + tries));
     }

@@ -1,17 +1,26 @@
 package io.ratiskv.recipes;
 
 import io.ratiskv.client.Entry;
+import io.ratiskv.client.GetResult;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Scan;
 import io.ratiskv.client.UnavailableException;
 import io.ratiskv.internal.ClientLog;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
  * Promotes waiting jobs: it moves them into the range that workers claim from, once they are due by
- * the queue's clock. Thread-safe.
+ * the queue's clock.
+ *
+ * <p>An exhausted disk rejects such moves. Promotions then pause, and workers claim the due jobs
+ * where they wait. Thread-safe.
  */
 final class WaitingJobs {
   /** The due time of the first waiting job if there is none. */
@@ -23,7 +32,10 @@ final class WaitingJobs {
   private static final long LOOK_MILLIS = 1_000;
 
   /** The pause after a rejected promotion. Each one carries its jobs into the Raft log. */
-  private static final long PAUSE_MILLIS = 5_000;
+  private static final Duration PAUSE = Duration.ofSeconds(5);
+
+  /** How many waiting jobs one request checks for claims during a pause. */
+  private static final int CHECKED_JOBS = 64;
 
   private final KvClient kv;
   private final JobKeys keys;
@@ -36,7 +48,7 @@ final class WaitingJobs {
 
   private volatile long firstDueMillis = NEVER;
 
-  private volatile long rejectedMillis = -PAUSE_MILLIS;
+  private volatile Deadline pause = Deadline.after(Duration.ZERO);
 
   WaitingJobs(KvClient kv, JobKeys keys, JobClock clock) {
     this.kv = kv;
@@ -59,42 +71,60 @@ final class WaitingJobs {
   }
 
   /**
-   * Promotes some jobs if any is due. Otherwise it only reads one key. If an exhausted disk rejects
-   * the promotion, the jobs count as waiting for a few more seconds.
+   * Promotes some jobs if any is due, except during a pause. Otherwise it only reads.
    *
-   * @return when the first waiting job was due before this call, or {@link #NEVER}
+   * @return when the first waiting job was due before this call, or {@link #NEVER}. During a pause,
+   *     claimed jobs do not count
    */
   long promote() {
     lastLookMillis = clock.millis();
-    long first = readFirstDue();
-    firstDueMillis = afterPause(first);
-    if (clock.isDue(afterPause(first))) {
+    boolean isPaused = !pause.isOver();
+    long first = (isPaused ? firstUnclaimed() : first()).map(keys::dueMillis).orElse(NEVER);
+    firstDueMillis = isPaused ? NEVER : first;
+    if (!isPaused && clock.isDue(first)) {
       promotion.run();
     }
-    return afterPause(first);
+    return first;
   }
 
-  private long afterPause(long dueMillis) {
-    return isPaused() ? Math.max(dueMillis, rejectedMillis + PAUSE_MILLIS) : dueMillis;
+  /** During a pause, returns the key of the first waiting job that is due and not claimed. */
+  Optional<String> firstUnpromoted() {
+    return pause.isOver()
+        ? Optional.empty()
+        : firstUnclaimed().filter(key -> clock.isDue(keys.dueMillis(key)));
   }
 
-  private boolean isPaused() {
-    long since = clock.millis() - rejectedMillis;
-    return since >= 0 && since < PAUSE_MILLIS;
+  private Optional<String> first() {
+    return find(1, page -> page.stream().findFirst());
   }
 
-  private long readFirstDue() {
-    Scan first = Scan.of(keys.waitingUntil(JobKeys.MAX_MILLIS)).keysOnly().limit(1);
+  private Optional<String> firstUnclaimed() {
+    return find(
+        CHECKED_JOBS,
+        page -> {
+          List<GetResult> claims =
+              kv.getAll(page.stream().map(key -> keys.promoted(key) + JobKeys.CLAIM).toList());
+          return IntStream.range(0, page.size())
+              .filter(i -> !claims.get(i).found())
+              .mapToObj(page::get)
+              .findFirst();
+        });
+  }
+
+  /** Reads the keys of the waiting jobs in pages, until {@code choose} returns one. */
+  private Optional<String> find(int pageSize, Function<List<String>, Optional<String>> choose) {
+    Scan next = Scan.of(keys.waitingUntil(JobKeys.MAX_MILLIS)).keysOnly().limit(pageSize);
     while (true) {
-      try (Stream<Entry> found = kv.scan(first)) {
-        Entry entry = found.findFirst().orElse(null);
-        if (entry == null) {
-          return NEVER;
-        } else if (keys.isWaiting(entry.keyAsString())) {
-          return keys.dueMillis(entry.keyAsString());
-        }
-        first = first.after(entry.key());
+      List<Entry> page;
+      try (Stream<Entry> found = kv.scan(next)) {
+        page = found.toList();
       }
+      List<String> jobs = page.stream().map(Entry::keyAsString).filter(keys::isWaiting).toList();
+      Optional<String> chosen = jobs.isEmpty() ? Optional.empty() : choose.apply(jobs);
+      if (chosen.isPresent() || page.size() < pageSize) {
+        return chosen;
+      }
+      next = next.after(page.getLast().key());
     }
   }
 
@@ -105,7 +135,7 @@ final class WaitingJobs {
     try (Stream<Entry> entries = kv.scan(due)) {
       for (Entry entry : (Iterable<Entry>) entries::iterator) {
         String key = entry.keyAsString();
-        if (keys.isWaiting(key) && !moves.add(entry, keys.dueKey(keys.jobOf(key)))) {
+        if (keys.isWaiting(key) && !moves.add(entry, keys.promoted(key))) {
           break;
         }
         jobs++;
@@ -119,8 +149,8 @@ final class WaitingJobs {
     try {
       moves.commit(kv);
     } catch (LimitExceededException e) {
-      LOG.warn("Jobs that are due have to wait until the cluster has space", e);
-      rejectedMillis = clock.millis();
+      LOG.debug("The cluster has no space to move due jobs; claiming them where they wait", e);
+      pause = Deadline.after(PAUSE);
     }
   }
 }
