@@ -251,16 +251,34 @@ record CacheEntries(KvClient kv, String prefix, Duration ttl, JavaObjects object
   boolean evict(Object key) {
     while (true) {
       Lookup before = prepare(key);
-      Transaction transaction = new Transaction().delete(name(key));
-      before.addTo(transaction);
-      before.others().entrySet().stream()
-          .filter(index -> index.getValue().isEmpty())
-          .forEach(index -> transaction.delete(index.getKey()));
-      TransactionResult result = kv.commit(transaction);
+      TransactionResult result = delete(key, before);
       if (result.applied()) {
         return before.value() != null || result.number(0) == 1;
       }
     }
+  }
+
+  /**
+   * Removes the entry or placeholder of a key, and returns whether it had a value. It reads first,
+   * because a deletion cannot tell a value from a placeholder.
+   */
+  boolean evictIfPresent(Object key) {
+    while (true) {
+      Lookup before = find(key);
+      if (delete(key, before).applied()) {
+        return before.value() != null;
+      }
+    }
+  }
+
+  /** Deletes the entry or placeholder of a key if the lookup is still current. */
+  private TransactionResult delete(Object key, Lookup before) {
+    Transaction transaction = new Transaction().delete(name(key));
+    before.addTo(transaction);
+    before.others().entrySet().stream()
+        .filter(index -> index.getValue().isEmpty())
+        .forEach(index -> transaction.delete(index.getKey()));
+    return kv.commit(transaction);
   }
 
   /** Removes all entries, and returns whether there were any. */

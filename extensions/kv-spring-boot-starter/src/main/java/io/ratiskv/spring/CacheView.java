@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.cache.support.AbstractValueAdaptingCache;
 
 /**
- * One caller's view of a {@link KvCache}, which recognizes a load: a miss as its first call, and a
- * put of the same key as its second. That put is dropped if the key was evicted or written in the
+ * An annotation's view of a {@link KvCache}, which recognizes a load: a miss as its first call, and
+ * a put of the same key as its second. That put is dropped if the key was evicted or written in the
  * meantime. Spring obtains a view for each annotation and invocation, so the two calls may come
  * from different threads, and a {@code @CachePut} is never taken for a load. Thread-safe.
  */

@@ -16,11 +16,14 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -41,7 +44,10 @@ import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.interceptor.CacheOperationInvocationContext;
+import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.cache.interceptor.SimpleKey;
+import org.springframework.cache.support.CompositeCacheManager;
 
 @Slow
 @ExtendWith(KvClusterExtension.class)
@@ -74,6 +80,18 @@ class KvCacheTest {
         null,
         new JavaObjects(List.of("io.ratiskv.spring"), null),
         usage);
+  }
+
+  private record Resolver(CacheManager caches) implements CacheResolver {
+    @Override
+    public Collection<Cache> resolveCaches(CacheOperationInvocationContext<?> context) {
+      return List.of(caches.getCache("products"));
+    }
+  }
+
+  /** Returns the cache as an annotation gets it, here through a manager that wraps ours. */
+  private Cache resolved() {
+    return new Resolver(new CompositeCacheManager(here)).resolveCaches(null).iterator().next();
   }
 
   @AfterEach
@@ -200,7 +218,7 @@ class KvCacheTest {
         .isEqualTo("old");
     assertThat(there.get(key, String.class)).isEqualTo(expected);
     cache.evict(key);
-    Cache plain = here.getCache("products");
+    Cache plain = resolved();
     assertThat(plain.get(key)).isNull();
     plain.put(key, load.get());
     assertThat(there.get(key, String.class)).isEqualTo(expected);
@@ -248,8 +266,37 @@ class KvCacheTest {
   }
 
   @Test
-  void aCacheObjectThatIsKeptDropsNoLaterPut() {
-    Cache kept = here.getCache("products");
+  void aDirectMissWritesNothingAndThePutAfterItOverwritesALoadedValue() {
+    Cache direct = here.getCache("products");
+    assertThat(direct.get("a")).isNull();
+    assertThat(kv.get("cache/products/a").found()).isFalse();
+    direct.put("a", there.get("a", () -> 100) + 20);
+    assertThat(there.get("a", Integer.class)).isEqualTo(120);
+  }
+
+  @Test
+  void directCallersGetTheSameCacheObjectSoThatTheyCanSynchronizeOnIt() {
+    assertThat(here.getCache("products")).isSameAs(cache);
+  }
+
+  @Test
+  void onlyOneOfSeveralConcurrentEvictionsFindsTheValue() {
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int round = 0; round < 5; round++) {
+        cache.put("token", 1);
+        List<CompletableFuture<Boolean>> evictions =
+            IntStream.range(0, 8)
+                .mapToObj(_ ->
+                    CompletableFuture.supplyAsync(() -> there.evictIfPresent("token"), threads))
+                .toList();
+        assertThat(evictions).map(CompletableFuture::join).containsOnlyOnce(true);
+      }
+    }
+  }
+
+  @Test
+  void aCacheObjectThatAResolverKeepsDropsNoLaterPut() {
+    Cache kept = resolved();
     assertThat(kept.get("a")).isNull();
     assertThat(kept.get("a")).isNull();
     there.put("a", "theirs");
@@ -259,9 +306,9 @@ class KvCacheTest {
 
   @Test
   void repeatedMissesShareOnePlaceholderThatIsNoValue() {
-    assertThat(here.getCache("products").get("a")).isNull();
+    assertThat(resolved().get("a")).isNull();
     long version = kv.get("cache/products/a").version();
-    assertThat(here.getCache("products").get("a")).isNull();
+    assertThat(resolved().get("a")).isNull();
     assertThat(kv.get("cache/products/a").version()).isPositive().isEqualTo(version);
     assertThat(cache.evictIfPresent("a")).isFalse();
     assertThat(kv.get("cache/products/a").found()).isFalse();
@@ -276,10 +323,10 @@ class KvCacheTest {
     CacheSweep sweep = new CacheSweep(kv, "cache/products/");
     long valueBytes = sweep.trimTo(Long.MAX_VALUE).bytes();
     for (int i = 0; i < 10; i++) {
-      assertThat(here.getCache("products").get("unknown" + i)).isNull();
-      assertThat(here.getCache("products").get(Set.of(i))).isNull();
+      assertThat(resolved().get("unknown" + i)).isNull();
+      assertThat(resolved().get(Set.of(i))).isNull();
     }
-    Cache loading = here.getCache("products");
+    Cache loading = resolved();
     assertThat(loading.get("slow")).isNull();
 
     long target = valueBytes + 2_000;
