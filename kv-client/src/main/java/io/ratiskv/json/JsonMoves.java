@@ -3,6 +3,7 @@ package io.ratiskv.json;
 import static io.ratiskv.json.JsonElements.childrenOf;
 import static io.ratiskv.json.JsonElements.isContainer;
 import static io.ratiskv.json.JsonElements.isTypeWrapper;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>JSON has no identity, so any such object that the update changes or removes may have left its
  * place. It is then <i>departed</i>, and must not reappear: no other object of its class may be
- * new, or receive a value that the departed one has lost.
+ * new, or receive a value that the departed one has lost. Only a map's entry that repeats its key
+ * has an identity, so such entries may share values.
  */
 final class JsonMoves {
   /** An object with unknown properties, and its successor, which is empty if there is none. */
@@ -63,11 +66,16 @@ final class JsonMoves {
   /** A property's name and value in an object of a class. */
   private record Trace(Class<?> owner, long property) {}
 
+  private static final Pattern INTEGER = Pattern.compile("0|-?[1-9][0-9]{0,18}");
+
   private final JsonTrees trees;
   private final JsonContents contents;
   private final IdentityHashMap<Map<?, ?>, UnknownProperties> bySuccessor;
   private final List<Departure> departures = new ArrayList<>();
   private final List<Change> changes = new ArrayList<>();
+
+  /** The new or changed objects that repeat their keys, and the parent of each. */
+  private final IdentityHashMap<Object, Map<?, ?>> keyed = new IdentityHashMap<>();
 
   JsonMoves(
       JsonTrees trees,
@@ -104,7 +112,7 @@ final class JsonMoves {
     }
     rejectCopies();
     IdentityHashMap<Map<?, ?>, Class<?>> classes = classesOfChanges(update);
-    rejectReceivedValues(classes);
+    rejectReceivedValues(classes, homesOfDeparted(update));
     rejectNewObjects(update, classes);
   }
 
@@ -134,8 +142,14 @@ final class JsonMoves {
       Map<?, ?> before = known instanceof Map<?, ?> object ? object : Map.of();
       Change change = new Change(before, after, parent, isNewName);
       changes.add(change);
-      after.forEach(
-          (name, value) -> findChanges(before.get(name), value, change, !before.containsKey(name)));
+      after.forEach((name, value) -> {
+        if (value instanceof Map<?, ?> entry
+            && !entry.equals(before.get(name))
+            && repeatsKey(name.toString(), before.get(name), entry)) {
+          keyed.put(entry, after);
+        }
+        findChanges(before.get(name), value, change, !before.containsKey(name));
+      });
     } else if (update instanceof List<?> after) {
       List<?> before = known instanceof List<?> array ? array : List.of();
       if (isTypeWrapper(before) && isTypeWrapper(after) && before.get(0).equals(after.get(0))) {
@@ -147,6 +161,19 @@ final class JsonMoves {
     }
   }
 
+  /** Returns whether an entry has its key in a property that the update does not change. */
+  private boolean repeatsKey(String key, @Nullable Object before, Map<?, ?> after) {
+    List<@Nullable Object> forms = new ArrayList<>();
+    forms.add(key);
+    if (INTEGER.matcher(key).matches()) {
+      forms.add(trees.parse(key.getBytes(UTF_8)));
+    }
+    return after.entrySet().stream()
+        .filter(property -> forms.contains(property.getValue()))
+        .anyMatch(
+            property -> !(before instanceof Map<?, ?> old) || old.entrySet().contains(property));
+  }
+
   /** An equal object counts whatever its class is, because an untyped property has none. */
   private void rejectCopies() {
     Map<Integer, Map<Integer, UnknownProperties>> departed = new HashMap<>();
@@ -154,7 +181,9 @@ final class JsonMoves {
     changes.forEach(change -> rejectAt(change, departed.get(contents.idOf(change.after()))));
   }
 
-  private void rejectReceivedValues(IdentityHashMap<Map<?, ?>, Class<?>> classes) {
+  @SuppressWarnings("ReferenceEquality") // An equal map can be in another place.
+  private void rejectReceivedValues(
+      IdentityHashMap<Map<?, ?>, Class<?>> classes, Map<Class<?>, Map<?, ?>> homes) {
     Map<Trace, Map<Integer, UnknownProperties>> lost = new HashMap<>();
     for (Departure departure : departures) {
       UnknownProperties unknown = departure.unknown();
@@ -163,11 +192,31 @@ final class JsonMoves {
     }
     for (Change change : changes) {
       Class<?> owner = classes.get(change.after());
-      if (owner != null) {
+      Map<?, ?> parent = keyed.get(change.after());
+      if (owner != null && (parent == null || parent != homes.get(owner))) {
         tracesOf(owner, change.after(), change.before())
             .forEach(trace -> rejectAt(change, lost.get(trace)));
       }
     }
+  }
+
+  /** Returns by class the map in which all its departed objects still repeat their keys. */
+  @SuppressWarnings("ReferenceEquality") // An equal map can be in another place.
+  private Map<Class<?>, Map<?, ?>> homesOfDeparted(@Nullable Object update) {
+    Map<Class<?>, Map<?, ?>> homes = new HashMap<>();
+    Set<Class<?>> scattered = new HashSet<>();
+    for (Departure departure : departures) {
+      Class<?> owner = departure.unknown().owner();
+      Map<?, ?> parent = keyed.get(departure.successor());
+      if (parent == null || homes.computeIfAbsent(owner, _ -> parent) != parent) {
+        scattered.add(owner);
+      }
+    }
+    homes.keySet().removeAll(scattered);
+    // The name of a class's property is a role, which another object can take over.
+    JsonProbe probe = homes.isEmpty() ? null : JsonProbe.of(trees, update, homes.values());
+    homes.values().removeIf(home -> probe != null && probe.classes().containsKey(home));
+    return homes;
   }
 
   /** Returns the values that only the first object has, except those that identify nothing. */

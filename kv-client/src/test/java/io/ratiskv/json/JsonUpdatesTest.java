@@ -419,6 +419,56 @@ class JsonUpdatesTest {
   }
 
   @Test
+  void entriesThatRepeatTheirKeysMayReceiveEachOthersOldValues() {
+    String tasks = "{'open':{%s},'closed':{}}";
+    String entry = "'%1$d':{'id':'%1$d','title':'%2$s','done':false%3$s}";
+    String before = entry.formatted(1, "x", ",'note':1");
+    String after = entry.formatted(1, "y", ",'note':1");
+    Map<Integer, Task> open =
+        new TreeMap<>(Map.of(1, new Task("1", "y", false), 2, new Task("2", "x", false)));
+    assertUpdate(
+        Tasks.class,
+        tasks.formatted(before),
+        new Tasks(open, Map.of()),
+        tasks.formatted(after + "," + entry.formatted(2, "x", "")));
+    assertUpdate(
+        Tasks.class,
+        tasks.formatted(before + "," + entry.formatted(2, "w", ",'note':2")),
+        new Tasks(open, Map.of()),
+        tasks.formatted(after + "," + entry.formatted(2, "x", ",'note':2")));
+  }
+
+  @Test
+  void anEntryMayRepeatItsKeyAsANumber() {
+    record Player(int id, int points) {}
+    record Game(Map<Integer, Player> players) {}
+    String game = "{'players':{'7':{'id':7,'points':%d,'team':1},'8':{'id':8,'points':%d}}}";
+    assertUpdate(
+        Game.class,
+        game.formatted(5, 4),
+        new Game(new TreeMap<>(Map.of(7, new Player(7, 6), 8, new Player(8, 5)))),
+        game.formatted(6, 5));
+  }
+
+  @Test
+  void anObjectThatRepeatsItsNameCannotMoveToAnotherMapOrProperty() {
+    String entry = "{'1':{'id':'1','title':'%s','done':false%s}}";
+    assertRejected(
+        Tasks.class,
+        "{'open':%s,'closed':%s}"
+            .formatted(entry.formatted("x", ",'note':1"), entry.formatted("w", "")),
+        new Tasks(Map.of(1, new Task("1", "y", false)), Map.of(1, new Task("1", "x", true))),
+        "note");
+    assertRejected(
+        Desk.class,
+        "{'todo':[],'current':%s,'last':%s}"
+            .formatted(task("current", false, ",'note':1"), task("last", false, "")),
+        new Desk(
+            List.of(), new Task("current", "y", false), new Task("last", "do current", true), null),
+        "note");
+  }
+
+  @Test
   void anEntryOfAMapCannotChangeItsKeyAndItsValue() {
     assertRejected(
         Tasks.class,
