@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.DeserializationConfig;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.KeyDeserializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
@@ -25,6 +26,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -83,6 +85,17 @@ final class Jackson2Trees implements JsonTrees {
 
   @Override
   public List<Property> unknownIn(byte[] json) {
+    return read(reader, json);
+  }
+
+  @Override
+  public Set<String> mapKeysIn(byte[] json) {
+    Set<String> keys = new HashSet<>();
+    var _ = read(reader.withAttribute(Jackson2MapKeys.ATTRIBUTE, keys), json);
+    return keys;
+  }
+
+  private static List<Property> read(ObjectReader reader, byte[] json) {
     List<Property> unknown = new ArrayList<>();
     var handler =
         new DeserializationProblemHandler() {
@@ -138,6 +151,12 @@ final class Jackson2Trees implements JsonTrees {
           .forEach(ignoredNames::add);
       builder.setIgnoreUnknownProperties(false);
       return builder;
+    }
+
+    @Override
+    public KeyDeserializer modifyKeyDeserializer(
+        DeserializationConfig config, JavaType type, KeyDeserializer original) {
+      return new Jackson2MapKeys(original);
     }
   }
 

@@ -3,6 +3,7 @@ package io.ratiskv.json;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,6 +15,7 @@ import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationConfig;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.JavaType;
+import tools.jackson.databind.KeyDeserializer;
 import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
@@ -80,6 +82,17 @@ final class Jackson3Trees implements JsonTrees {
 
   @Override
   public List<Property> unknownIn(byte[] json) {
+    return read(reader, json);
+  }
+
+  @Override
+  public Set<String> mapKeysIn(byte[] json) {
+    Set<String> keys = new HashSet<>();
+    var _ = read(reader.withAttribute(Jackson3MapKeys.ATTRIBUTE, keys), json);
+    return keys;
+  }
+
+  private static List<Property> read(ObjectReader reader, byte[] json) {
     List<Property> unknown = new ArrayList<>();
     var handler =
         new DeserializationProblemHandler() {
@@ -131,6 +144,12 @@ final class Jackson3Trees implements JsonTrees {
           .forEach(ignoredNames::add);
       builder.setIgnoreUnknownProperties(false);
       return builder;
+    }
+
+    @Override
+    public KeyDeserializer modifyKeyDeserializer(
+        DeserializationConfig config, JavaType type, KeyDeserializer original) {
+      return new Jackson3MapKeys(original);
     }
   }
 

@@ -3,6 +3,7 @@ package io.ratiskv.json;
 import static io.ratiskv.json.JsonElements.isContainer;
 import static io.ratiskv.json.JsonElements.isTypeWrapper;
 import static io.ratiskv.json.JsonElements.writable;
+import static java.util.Objects.requireNonNullElse;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 import static java.util.stream.Collectors.toSet;
@@ -149,7 +150,8 @@ final class JsonLosses<T> {
 
   /**
    * Throws if the value decodes alike without a property, and the property's class reports no
-   * unknown ones. A custom deserializer, for example, skips them silently.
+   * unknown ones. A custom deserializer, for example, skips them silently. The entry of a declared
+   * map is no property: its class has received it, and may drop it.
    */
   private void rejectHidden(List<Loss> unexplained) {
     if (unexplained.isEmpty()) {
@@ -158,8 +160,11 @@ final class JsonLosses<T> {
     IdentityHashMap<Map<?, ?>, Loss> byObject = new IdentityHashMap<>();
     unexplained.forEach(loss -> byObject.put(loss.stored(), loss));
     JsonProbe probe = JsonProbe.of(trees, storedTree, byObject.keySet());
+    Set<String> mapKeys =
+        requireNonNullElse(JsonForms.attempt(trees::mapKeysIn, trees.print(storedTree)), Set.of());
     Map<String, List<Loss>> byName =
         unexplained.stream()
+            .filter(loss -> !mapKeys.contains(loss.name()))
             .filter(loss -> probe == null || !probe.classes().containsKey(loss.stored()))
             .collect(groupingBy(Loss::name, LinkedHashMap::new, toList()));
     if (byName.isEmpty()) {

@@ -2,6 +2,7 @@ package io.ratiskv.json;
 
 import io.ratiskv.internal.KeyText;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +42,9 @@ interface JsonTrees {
    * knows aliases, and the names that it was told to ignore.
    */
   List<Property> unknownIn(byte[] json);
+
+  /** Decodes a value, and returns the keys of the maps that its classes have as properties. */
+  Set<String> mapKeysIn(byte[] json);
 
   /** Returns whether a class that {@link #unknownIn} has met ignores a name on purpose. */
   boolean ignores(String name);

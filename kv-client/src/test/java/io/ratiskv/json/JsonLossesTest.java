@@ -13,6 +13,7 @@ import com.fasterxml.jackson.annotation.JsonAnySetter;
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonIncludeProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
@@ -28,6 +29,7 @@ import io.ratiskv.client.Codec;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -128,6 +130,37 @@ class JsonLossesTest {
         List.of("{'title':'a'}", "{'text':'a','obsolete':1}", "{'text':'a','color':null}")) {
       assertUpdate(Note.class, stored, new Note("b"), "{'text':'b'}");
     }
+  }
+
+  record Holds(Map<String, Integer> bySeat, List<Map<Integer, Integer>> byRow) {
+    Holds {
+      bySeat = new TreeMap<>(bySeat);
+      bySeat.values().removeIf(expiry -> expiry < 5);
+      byRow = byRow.stream().map(row -> row.containsValue(0) ? Map.of(1, 1) : row).toList();
+    }
+  }
+
+  @Test
+  void anEntryThatItsClassDropsFromADeclaredMapIsNoLoss() {
+    assertUpdate(
+        Holds.class,
+        "{'bySeat':{'a':1,'b':7},'byRow':[{'1':1,'2':0}]}",
+        new Holds(Map.of("b", 8), List.of(Map.of(1, 1))),
+        "{'bySeat':{'b':8},'byRow':[{'1':1}]}");
+
+    record Tags(@JsonInclude(content = JsonInclude.Include.NON_EMPTY) Map<String, String> tags) {}
+    assertUpdate(
+        Tags.class, "{'tags':{'a':'','b':'x'}}", new Tags(Map.of("b", "y")), "{'tags':{'b':'y'}}");
+  }
+
+  @Test
+  void aHiddenPropertyIsFoundInTheValueOfADeclaredMap() {
+    record Shelf(Map<String, Picked> items) {}
+    assertRejected(
+        Shelf.class,
+        "{'items':{'a':{'text':'a','color':'red'}}}",
+        new Shelf(Map.of("a", new Picked("b"))),
+        "color");
   }
 
   @JsonPropertyOrder(alphabetic = true)
