@@ -44,6 +44,12 @@ import org.jspecify.annotations.Nullable;
  * It is delivered once the clock of any worker has reached that instant. A delay starts at the
  * call, by the producer's clock, and runs on while the cluster is down.
  *
+ * <p>The server examines the jobs in progress for each take, up to 10,000 keys, or about 3,300
+ * jobs. Beyond that, an instance scans past them and remembers up to 2,000 free jobs for 3 seconds,
+ * so a job that becomes free ahead of those can be that late. It also does so once a scan has
+ * passed 5,000 keys, and stops when a scan passes fewer. A take that finds no remembered job needs
+ * a new scan, which reads the keys of all jobs in progress. Jobs that are not yet due add no cost.
+ *
  * <p>The writes in the transaction that finishes a job take effect exactly once. Other effects,
  * such as sending an email, can happen more than once.
  */
