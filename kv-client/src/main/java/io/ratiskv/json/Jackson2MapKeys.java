@@ -1,17 +1,21 @@
 package io.ratiskv.json;
 
+import com.fasterxml.jackson.annotation.JsonIncludeProperties;
 import com.fasterxml.jackson.databind.BeanProperty;
 import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.KeyDeserializer;
 import com.fasterxml.jackson.databind.deser.ContextualKeyDeserializer;
+import com.fasterxml.jackson.databind.deser.ResolvableDeserializer;
 import com.fasterxml.jackson.databind.deser.SettableBeanProperty;
 import java.io.IOException;
-import java.util.Set;
+import java.util.List;
 
 /** Collects the keys that Jackson 2 reads into the maps that a class has as properties. */
-final class Jackson2MapKeys extends KeyDeserializer implements ContextualKeyDeserializer {
-  /** The attribute of a reader whose value is the set that receives the keys. */
+final class Jackson2MapKeys extends KeyDeserializer
+    implements ContextualKeyDeserializer, ResolvableDeserializer {
+  /** The attribute of a reader whose value is the list that receives the keys. */
   static final Object ATTRIBUTE = new Object();
 
   private final KeyDeserializer original;
@@ -20,7 +24,7 @@ final class Jackson2MapKeys extends KeyDeserializer implements ContextualKeyDese
     this.original = original;
   }
 
-  /** Other maps do not count, because a creator or a deserializer may pick from them. */
+  /** Other maps do not count, because a creator, a converter or a filter may pick from them. */
   @Override
   public KeyDeserializer createContextual(DeserializationContext context, BeanProperty property)
       throws JsonMappingException {
@@ -28,14 +32,29 @@ final class Jackson2MapKeys extends KeyDeserializer implements ContextualKeyDese
         original instanceof ContextualKeyDeserializer contextual
             ? contextual.createContextual(context, property)
             : original;
-    return property instanceof SettableBeanProperty ? new Jackson2MapKeys(own) : own;
+    boolean isDeclared =
+        property instanceof SettableBeanProperty
+            && hasMap(property.getType())
+            && property.getAnnotation(JsonIncludeProperties.class) == null;
+    return isDeclared ? new Jackson2MapKeys(own) : own;
+  }
+
+  private static boolean hasMap(JavaType type) {
+    return type.isMapLikeType() || (type.getContentType() != null && hasMap(type.getContentType()));
+  }
+
+  @Override
+  public void resolve(DeserializationContext context) throws JsonMappingException {
+    if (original instanceof ResolvableDeserializer resolvable) {
+      resolvable.resolve(context);
+    }
   }
 
   @Override
   @SuppressWarnings("unchecked") // See ATTRIBUTE.
   public Object deserializeKey(String key, DeserializationContext context) throws IOException {
-    if (context.getAttribute(ATTRIBUTE) instanceof Set<?> keys) {
-      ((Set<String>) keys).add(key);
+    if (context.getAttribute(ATTRIBUTE) instanceof List<?> keys) {
+      ((List<String>) keys).add(key);
     }
     return original.deserializeKey(key, context);
   }

@@ -26,7 +26,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -89,8 +88,8 @@ final class Jackson2Trees implements JsonTrees {
   }
 
   @Override
-  public Set<String> mapKeysIn(byte[] json) {
-    Set<String> keys = new HashSet<>();
+  public List<String> mapKeysIn(byte[] json) {
+    List<String> keys = new ArrayList<>();
     var _ = read(reader.withAttribute(Jackson2MapKeys.ATTRIBUTE, keys), json);
     return keys;
   }

@@ -3,7 +3,6 @@ package io.ratiskv.json;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -86,8 +85,8 @@ final class Jackson3Trees implements JsonTrees {
   }
 
   @Override
-  public Set<String> mapKeysIn(byte[] json) {
-    Set<String> keys = new HashSet<>();
+  public List<String> mapKeysIn(byte[] json) {
+    List<String> keys = new ArrayList<>();
     var _ = read(reader.withAttribute(Jackson3MapKeys.ATTRIBUTE, keys), json);
     return keys;
   }

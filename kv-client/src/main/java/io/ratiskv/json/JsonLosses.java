@@ -3,7 +3,6 @@ package io.ratiskv.json;
 import static io.ratiskv.json.JsonElements.isContainer;
 import static io.ratiskv.json.JsonElements.isTypeWrapper;
 import static io.ratiskv.json.JsonElements.writable;
-import static java.util.Objects.requireNonNullElse;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 import static java.util.stream.Collectors.toSet;
@@ -12,6 +11,7 @@ import io.ratiskv.client.Codec;
 import io.ratiskv.json.JsonTrees.Property;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -160,8 +160,7 @@ final class JsonLosses<T> {
     IdentityHashMap<Map<?, ?>, Loss> byObject = new IdentityHashMap<>();
     unexplained.forEach(loss -> byObject.put(loss.stored(), loss));
     JsonProbe probe = JsonProbe.of(trees, storedTree, byObject.keySet());
-    Set<String> mapKeys =
-        requireNonNullElse(JsonForms.attempt(trees::mapKeysIn, trees.print(storedTree)), Set.of());
+    Set<String> mapKeys = namesOfOnlyMapKeys();
     Map<String, List<Loss>> byName =
         unexplained.stream()
             .filter(loss -> !mapKeys.contains(loss.name()))
@@ -183,6 +182,25 @@ final class JsonLosses<T> {
                 "the mapping of its object skips properties without reporting them");
           }
         });
+  }
+
+  /** Returns the names that the stored value has only as keys of declared maps. */
+  private Set<String> namesOfOnlyMapKeys() {
+    List<String> keys = JsonForms.attempt(trees::mapKeysIn, trees.print(storedTree));
+    Map<String, Integer> others = new HashMap<>();
+    countNames(storedTree, others);
+    if (keys != null) {
+      keys.forEach(key -> others.merge(key, -1, Integer::sum));
+    }
+    others.values().removeIf(count -> count > 0);
+    return others.keySet();
+  }
+
+  private static void countNames(@Nullable Object tree, Map<String, Integer> counts) {
+    if (tree instanceof Map<?, ?> object) {
+      object.keySet().forEach(name -> counts.merge(name.toString(), 1, Integer::sum));
+    }
+    JsonElements.childrenOf(tree).forEach(child -> countNames(child, counts));
   }
 
   private boolean decodesAlikeWithout(List<Loss> tested) {

@@ -214,9 +214,14 @@ final class JsonMoves {
     }
     homes.keySet().removeAll(scattered);
     // The name of a class's property is a role, which another object can take over.
-    JsonProbe probe = homes.isEmpty() ? null : JsonProbe.of(trees, update, homes.values());
-    homes.values().removeIf(home -> probe != null && probe.classes().containsKey(home));
+    homes.values().removeIf(home -> isOfClass(update, home));
     return homes;
+  }
+
+  /** Probes one object alone, because any map that rejects the probe's key fails the probe. */
+  private boolean isOfClass(@Nullable Object update, Map<?, ?> object) {
+    JsonProbe probe = JsonProbe.of(trees, update, List.of(object));
+    return probe != null && probe.classes().containsKey(object);
   }
 
   /** Returns the values that only the first object has, except those that identify nothing. */

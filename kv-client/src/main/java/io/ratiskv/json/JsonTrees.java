@@ -2,7 +2,6 @@ package io.ratiskv.json;
 
 import io.ratiskv.internal.KeyText;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,8 +42,8 @@ interface JsonTrees {
    */
   List<Property> unknownIn(byte[] json);
 
-  /** Decodes a value, and returns the keys of the maps that its classes have as properties. */
-  Set<String> mapKeysIn(byte[] json);
+  /** Decodes a value, and returns each key of each map that its classes have as a property. */
+  List<String> mapKeysIn(byte[] json);
 
   /** Returns whether a class that {@link #unknownIn} has met ignores a name on purpose. */
   boolean ignores(String name);

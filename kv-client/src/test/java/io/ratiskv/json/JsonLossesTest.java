@@ -25,6 +25,7 @@ import com.fasterxml.jackson.databind.JsonDeserializer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import com.fasterxml.jackson.databind.util.StdConverter;
 import io.ratiskv.client.Codec;
 import java.io.IOException;
 import java.util.List;
@@ -158,9 +159,37 @@ class JsonLossesTest {
     record Shelf(Map<String, Picked> items) {}
     assertRejected(
         Shelf.class,
-        "{'items':{'a':{'text':'a','color':'red'}}}",
-        new Shelf(Map.of("a", new Picked("b"))),
+        "{'items':{'color':{'text':'a','color':'red'}}}",
+        new Shelf(Map.of("color", new Picked("b"))),
         "color");
+  }
+
+  @JsonDeserialize(converter = LabelFromMap2.class)
+  @tools.jackson.databind.annotation.JsonDeserialize(converter = LabelFromMap3.class)
+  record Label(String text) {}
+
+  static final class LabelFromMap2 extends StdConverter<Map<String, String>, Label> {
+    @Override
+    public Label convert(Map<String, String> properties) {
+      return new Label(properties.get("text"));
+    }
+  }
+
+  static final class LabelFromMap3
+      extends tools.jackson.databind.util.StdConverter<Map<String, String>, Label> {
+    @Override
+    public Label convert(Map<String, String> properties) {
+      return new Label(properties.get("text"));
+    }
+  }
+
+  @Test
+  void aKeyThatAConverterOrAFilterHidesPreventsAnUpdate() {
+    String stored = "{'label':{'text':'a','color':'red'}}";
+    record Converted(Label label) {}
+    assertRejected(Converted.class, stored, new Converted(new Label("b")), "color");
+    record Filtered(@JsonIncludeProperties("text") Map<String, String> label) {}
+    assertRejected(Filtered.class, stored, new Filtered(Map.of("text", "b")), "color");
   }
 
   @JsonPropertyOrder(alphabetic = true)
