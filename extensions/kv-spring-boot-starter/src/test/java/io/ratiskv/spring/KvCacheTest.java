@@ -38,6 +38,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
@@ -89,9 +90,10 @@ class KvCacheTest {
     }
   }
 
-  /** Returns the cache as an annotation gets it, here through a manager that wraps ours. */
+  /** Returns the cache as an annotation gets it, here through a proxy and another manager. */
   private Cache resolved() {
-    return new Resolver(new CompositeCacheManager(here)).resolveCaches(null).iterator().next();
+    var proxy = (CacheManager) new ProxyFactory(new CompositeCacheManager(here)).getProxy();
+    return new Resolver(proxy).resolveCaches(null).iterator().next();
   }
 
   @AfterEach
