@@ -1,6 +1,7 @@
 package io.ratiskv.ratis.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.awaitility.Awaitility.await;
 
 import io.ratiskv.protocol.v1.LogEntry;
@@ -173,10 +174,7 @@ class ReplicationFaultsTest extends ScriptedLeader {
   @EnabledOnOs(OS.LINUX)
   void aLeaderClosesItsSnapshotAfterEachFailedTransfer() throws Exception {
     RatisRaft leader = leadWithEntriesThatN3CannotGet();
-    Object role = RatisInternals.get(n1(), "role");
-    Object state = ((AtomicReference<?>) RatisInternals.get(role, "leaderState")).get();
-    LogAppender appender =
-        (LogAppender) ((Iterable<?>) RatisInternals.get(state, "senders")).iterator().next();
+    LogAppender appender = anAppenderOfN1();
     assertThat(appender.stopAsync()).succeedsWithin(TIMEOUT);
     Path file = Files.write(leader.logDirectory().resolveSibling("sent"), new byte[1 << 20]);
     SnapshotInfo snapshot = new FileListSnapshotInfo(List.of(new FileInfo(file, null)), 1, 1);
@@ -188,6 +186,24 @@ class ReplicationFaultsTest extends ScriptedLeader {
     assertThat(new File("/proc/self/fd").listFiles())
         .filteredOn(descriptor -> refersTo(descriptor, file))
         .hasSize(1);
+  }
+
+  /** Ratis calls this method for each acknowledgement, and logs its failure as an error. */
+  @Test
+  void anAcknowledgementThatReachesAClosedLeaderCausesNoError() throws Exception {
+    start(true, 3);
+    electN1();
+    LogAppender appender = anAppenderOfN1();
+
+    n1().getRaftServer().close();
+
+    assertThatNoException().isThrownBy(appender::notifyLogAppender);
+  }
+
+  private LogAppender anAppenderOfN1() throws Exception {
+    Object role = RatisInternals.get(n1(), "role");
+    Object state = ((AtomicReference<?>) RatisInternals.get(role, "leaderState")).get();
+    return (LogAppender) ((Iterable<?>) RatisInternals.get(state, "senders")).iterator().next();
   }
 
   private static boolean refersTo(File descriptor, Path file) {

@@ -349,7 +349,8 @@ final class PeerAppender extends GrpcLogAppender {
    */
   @Override
   public void notifyLogAppender() {
-    if (shouldSendAppendEntries()) {
+    // An acknowledgement can arrive after the server has closed its log, which then throws.
+    if (getRaftLog().isOpened() && shouldSendAppendEntries()) {
       super.notifyLogAppender();
     }
   }
