@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Promotes waiting jobs: it moves them into the range that workers claim from, once they are due by
@@ -43,10 +44,13 @@ final class WaitingJobs {
   private final SharedTask promotion = new SharedTask(this::moveDueJobs);
   private final AtomicBoolean isBusyWorkerLooking = new AtomicBoolean();
 
-  /** When a worker last looked, and what it found. Both only tell busy workers when to look. */
+  /** When a worker last looked. Like the next two fields, it only tells workers when to look. */
   private volatile long lastLookMillis = -LOOK_MILLIS;
 
-  private volatile long firstDueMillis = NEVER;
+  private volatile long nextLookMillis = NEVER;
+
+  /** The new key of the first job that the last look has promoted; null if none was due. */
+  private volatile @Nullable String firstPromoted;
 
   private volatile Deadline pause = Deadline.after(Duration.ZERO);
 
@@ -59,7 +63,7 @@ final class WaitingJobs {
   /** Lets one busy worker promote jobs if it is time, so that a backlog does not starve them. */
   void promoteIfTime() {
     long now = clock.millis();
-    boolean isTime = firstDueMillis <= now || Math.abs(now - lastLookMillis) >= LOOK_MILLIS;
+    boolean isTime = nextLookMillis <= now || Math.abs(now - lastLookMillis) >= LOOK_MILLIS;
     if (!isTime || !isBusyWorkerLooking.compareAndSet(false, true)) {
       return;
     }
@@ -79,12 +83,26 @@ final class WaitingJobs {
   long promote() {
     lastLookMillis = clock.millis();
     boolean isPaused = !pause.isOver();
-    long first = (isPaused ? firstUnclaimed() : first()).map(keys::dueMillis).orElse(NEVER);
-    firstDueMillis = isPaused ? NEVER : first;
-    if (!isPaused && clock.isDue(first)) {
+    Optional<String> first = isPaused ? firstUnclaimed() : first();
+    long due = first.map(keys::dueMillis).orElse(NEVER);
+    boolean promotes = !isPaused && clock.isDue(due);
+    nextLookMillis = isPaused || promotes ? NEVER : due;
+    firstPromoted = promotes ? keys.promoted(first.orElseThrow()) : null;
+    if (promotes) {
       promotion.run();
     }
-    return first;
+    return due;
+  }
+
+  /**
+   * Records a claim. The jobs that still wait follow the promoted ones, so they need no move until
+   * the workers have reached those. Behind a backlog, one write then moves many jobs.
+   */
+  void claimed(String key) {
+    String promoted = firstPromoted;
+    if (promoted != null && key.compareTo(promoted) >= 0) {
+      nextLookMillis = 0;
+    }
   }
 
   /** During a pause, returns the key of the first waiting job that is due and not claimed. */

@@ -125,6 +125,27 @@ class ScheduledJobsTest {
   }
 
   @Test
+  void dueJobsThatNeedSeveralMovesAllPrecedeALaterJob() throws Exception {
+    queue.add("x".repeat(1 << 20), HOUR);
+    run(tx -> IntStream.rangeClosed(0, JobMoves.MAX_JOBS).forEach(_ -> queue.add(tx, "due", HOUR)));
+    now = LATER.plusMillis(1);
+    queue.add("later");
+    assertThat(drain(queue).indexOf("later")).isEqualTo(JobMoves.MAX_JOBS + 2);
+  }
+
+  @Test
+  void jobsThatBecomeDueBehindABacklogKeepTheirPlaces() throws Exception {
+    queue.add("a");
+    queue.add("b", Duration.ofMillis(1));
+    queue.add("c", Duration.ofMillis(2));
+    now = START.plusMillis(1);
+    assertThat(queue.take().text()).isEqualTo("a");
+    now = START.plusMillis(3);
+    queue.add("d");
+    assertThat(drain(queue)).containsExactly("b", "c", "d");
+  }
+
+  @Test
   void aJobIsReplacedOrCancelledWhetherItWaitsIsFreeOrIsInProgress() throws Exception {
     for (String state : List.of("waiting", "free", "in progress")) {
       Instant due = state.equals("waiting") ? LATER : START;
