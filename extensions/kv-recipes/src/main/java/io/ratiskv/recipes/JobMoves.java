@@ -38,9 +38,8 @@ final class JobMoves {
     moves.when(delay.key(), If.version(delay.version()), If.notLeased()).delete(delay.key());
   }
 
-  void commit(KvClient kv) {
-    if (bytes > 0) {
-      var _ = kv.commit(moves);
-    }
+  /** Moves the jobs. Returns false, and moves none, if one of them has changed. */
+  boolean commit(KvClient kv) {
+    return bytes == 0 || kv.commit(moves).applied();
   }
 }

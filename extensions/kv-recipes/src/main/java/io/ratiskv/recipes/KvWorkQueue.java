@@ -125,8 +125,9 @@ public final class KvWorkQueue {
 
   /**
    * Returns a view of this queue that uses another clock for delays, backoff and due times, so that
-   * a test can advance the time. The next take then receives a job that has become due, and a
-   * worker that is already waiting does so within a second. TTLs and timeouts keep the real time.
+   * a test can advance the time. The next take then receives a job that has become due, unless
+   * another one is free. A worker that is already waiting receives it within a second. TTLs and
+   * timeouts keep the real time.
    *
    * @param clock thread-safe, and between 1970 and 2286. All producers and workers need the same
    */

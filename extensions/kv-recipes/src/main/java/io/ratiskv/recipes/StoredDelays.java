@@ -84,7 +84,7 @@ final class StoredDelays {
         previous = entry;
       }
     }
-    moves.commit(kv);
+    var _ = moves.commit(kv);
     return previous == null || previous.keyAsString().compareTo(from) <= 0
         ? null
         : previous.keyAsString();

@@ -86,7 +86,7 @@ final class WaitingJobs {
     Optional<String> first = isPaused ? firstUnclaimed() : first();
     long due = first.map(keys::dueMillis).orElse(NEVER);
     boolean promotes = !isPaused && clock.isDue(due);
-    nextLookMillis = isPaused || promotes ? NEVER : due;
+    nextLookMillis = isPaused ? NEVER : due;
     firstPromoted = promotes ? keys.promoted(first.orElseThrow()) : null;
     if (promotes) {
       promotion.run();
@@ -149,11 +149,13 @@ final class WaitingJobs {
   private void moveDueJobs() {
     JobMoves moves = new JobMoves();
     int jobs = 0;
+    boolean isCutShort = false;
     Scan due = Scan.of(keys.waitingUntil(clock.millis())).limit(JobMoves.MAX_JOBS);
     try (Stream<Entry> entries = kv.scan(due)) {
       for (Entry entry : (Iterable<Entry>) entries::iterator) {
         String key = entry.keyAsString();
         if (keys.isWaiting(key) && !moves.add(entry, keys.promoted(key))) {
+          isCutShort = true;
           break;
         }
         jobs++;
@@ -163,9 +165,13 @@ final class WaitingJobs {
       if (jobs == 0) {
         throw e;
       }
+      isCutShort = true;
     }
     try {
-      moves.commit(kv);
+      if (moves.commit(kv) && !isCutShort && jobs < JobMoves.MAX_JOBS) {
+        // No due job is left, so the next look can wait for a claim of a promoted job.
+        nextLookMillis = NEVER;
+      }
     } catch (LimitExceededException e) {
       LOG.debug("The cluster has no space to move due jobs; claiming them where they wait", e);
       pause = Deadline.after(PAUSE);

@@ -14,6 +14,7 @@ import io.ratiskv.client.DecodingException;
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.Expiry;
 import io.ratiskv.client.KeyRange;
+import io.ratiskv.client.KeySelector;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.LeaseEndedException;
 import io.ratiskv.client.Transaction;
@@ -134,6 +135,21 @@ class ScheduledJobsTest {
   }
 
   @Test
+  void anInstanceWhoseMoveLeftDueJobsMovesThemBeforeItTakesALaterJob() throws Exception {
+    queue.add("a");
+    queue.add("x".repeat(1 << 20), HOUR);
+    queue.add("left", HOUR);
+    now = LATER.plusMillis(1);
+    queue.add("later");
+    assertThat(queue.take().text()).isEqualTo("a");
+    // Another instance takes the only job that has fitted into the move.
+    KeySelector first = new JobKeys("jobs").firstFree("jobs#000000");
+    kv.commit(new Transaction().select(first, new Transaction().put(JobKeys.CLAIM, "")));
+
+    assertThat(drain(queue)).containsExactly("left", "later");
+  }
+
+  @Test
   void jobsThatBecomeDueBehindABacklogKeepTheirPlaces() throws Exception {
     queue.add("a");
     queue.add("b", Duration.ofMillis(1));
@@ -180,7 +196,7 @@ class ScheduledJobsTest {
       assertThat(promotion.add(waiting.findFirst().orElseThrow(), "promoted")).isTrue();
     }
     assertThat(cancel("id")).isTrue();
-    promotion.commit(kv);
+    assertThat(promotion.commit(kv)).isFalse();
     assertThat(kv.count(KeyRange.all())).isZero();
   }
 
