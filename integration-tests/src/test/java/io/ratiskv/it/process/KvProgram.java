@@ -27,11 +27,7 @@ import java.util.stream.Collectors;
 final class KvProgram {
   private static final String MAIN = "io.ratiskv.cli.Kv";
   private static final List<String> JVM =
-      List.of(
-          "-Xmx256m",
-          "-XX:+UseSerialGC",
-          "-XX:TieredStopAtLevel=1",
-          "-XX:CompileThresholdScaling=5");
+      List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
   private static final Path HERE = Path.of("").toAbsolutePath();
   private static final List<String> ARCHIVE = archive();
 

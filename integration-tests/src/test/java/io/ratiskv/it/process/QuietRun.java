@@ -60,8 +60,7 @@ public final class QuietRun {
   public static void run(long entries, int heapMebibytes) throws Exception {
     assumeTrue(Files.isWritable(MEMORY), "needs Linux");
     String flags =
-        "-Xmx%sm -XX:TieredStopAtLevel=%s -XX:CompileThresholdScaling=1"
-            .formatted(heapMebibytes, entries < LONG_RUN ? 1 : 4);
+        "-Xmx%sm -XX:TieredStopAtLevel=%s".formatted(heapMebibytes, entries < LONG_RUN ? 1 : 4);
     // Unlike the other variables for JVM flags, this one overrides the command line.
     Map<String, String> environment = Map.of("_JAVA_OPTIONS", flags);
     Path folder = Files.createTempDirectory(MEMORY, "kv-quiet-");
