@@ -63,6 +63,7 @@ class RejoinIT {
       // That command rejoins it under a new id, while the clients continue.
       String rejoined = damaged.id() + "-2";
       servers.run(damaged, damaged.printedCommand("rejoin"));
+      servers.awaitUp(damaged);
       Eventually.until(
           rejoined + " has caught up",
           () -> damaged.lastOutput().contains(rejoined + " is a member and has caught up"));
