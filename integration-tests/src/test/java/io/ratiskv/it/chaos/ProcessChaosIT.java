@@ -10,14 +10,18 @@ import java.util.EnumSet;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Short runs on server processes, with each fault once. {@code SoakIT} has long runs, which add
  * full disks and clock jumps.
+ *
+ * <p>These runs fill two slow cores. Beside another class, they would be too slow to be conclusive.
  */
 @Slow
+@Isolated
 @Timeout(value = ChaosRun.TIMEOUT_MINUTES, unit = TimeUnit.MINUTES)
 class ProcessChaosIT {
   private static final Logger LOG = LoggerFactory.getLogger(ProcessChaosIT.class);
