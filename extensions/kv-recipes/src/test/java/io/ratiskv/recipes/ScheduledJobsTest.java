@@ -14,7 +14,6 @@ import io.ratiskv.client.DecodingException;
 import io.ratiskv.client.Entry;
 import io.ratiskv.client.Expiry;
 import io.ratiskv.client.KeyRange;
-import io.ratiskv.client.KeySelector;
 import io.ratiskv.client.KvClient;
 import io.ratiskv.client.LeaseEndedException;
 import io.ratiskv.client.Transaction;
@@ -37,6 +36,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests IDs, due times and the listing, with a clock that only the tests advance. */
 @Slow
@@ -134,17 +135,19 @@ class ScheduledJobsTest {
     assertThat(drain(queue).indexOf("later")).isEqualTo(JobMoves.MAX_JOBS + 2);
   }
 
-  @Test
-  void anInstanceWhoseMoveLeftDueJobsMovesThemBeforeItTakesALaterJob() throws Exception {
+  /** One move is limited by its bytes, and the other by its number of jobs. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, JobMoves.MAX_JOBS})
+  void anInstanceWhoseMoveLeftDueJobsMovesThemBeforeItTakesALaterJob(int moved) throws Exception {
     queue.add("a");
-    queue.add("x".repeat(1 << 20), HOUR);
+    String payload = moved == 1 ? "x".repeat(1 << 20) : "small";
+    run(tx -> IntStream.range(0, moved).forEach(_ -> queue.add(tx, payload, HOUR)));
     queue.add("left", HOUR);
     now = LATER.plusMillis(1);
     queue.add("later");
     assertThat(queue.take().text()).isEqualTo("a");
-    // Another instance takes the only job that has fitted into the move.
-    KeySelector first = new JobKeys("jobs").firstFree("jobs#000000");
-    kv.commit(new Transaction().select(first, new Transaction().put(JobKeys.CLAIM, "")));
+    // Other instances finish the jobs that were moved.
+    kv.deleteRange(KeyRange.prefix("jobs#000000" + LATER.toEpochMilli()));
 
     assertThat(drain(queue)).containsExactly("left", "later");
   }
