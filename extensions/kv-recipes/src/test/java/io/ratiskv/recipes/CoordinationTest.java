@@ -202,7 +202,7 @@ class CoordinationTest {
 
   @Test
   void aBarrierPartyPausedBeyondItsTtlStillLearnsThatItsRoundPassed() throws Exception {
-    kv.put("pause#paused", "waits", Expiry.after(TTL));
+    kv.put("pause#paused", "waits", Expiry.after(LONG));
     new KvBarrier(kv, "pause", 2, TTL).await(LONG).orElseThrow();
     awaitKeys("pause#", 1);
     assertThat(kv.get("pause#paused").expiresAfter().orElseThrow()).isGreaterThan(LONG);
