@@ -152,10 +152,9 @@ class DisasterIT {
       servers.start(lost);
       load.awaitMore(100);
       servers.awaitUp(lost);
-      ServerStatus status = lost.status().orElseThrow();
+      ServerStatus status = lost.awaitStatus();
       assertThat(status.raft().role()).isNotEqualTo(ServerStatus.Role.LEADER);
-      assertThat(servers.leader().status().map(ServerStatus::epoch).orElseThrow())
-          .isNotEqualTo(status.epoch());
+      assertThat(servers.leader().awaitStatus().epoch()).isNotEqualTo(status.epoch());
       lost.kill();
       startForked(lost, forked);
 

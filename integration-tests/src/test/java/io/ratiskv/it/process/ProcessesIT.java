@@ -40,7 +40,7 @@ class ProcessesIT {
   void noAcknowledgedWriteIsLostWhenServersAreKilled() throws IOException {
     try (AppendLoad load = AppendLoad.start(4, servers::asyncClient);
         AsyncKvClient reader = servers.asyncClient();
-        KvClient kv = KvClient.builder().endpoints(servers.leader().endpoint()).build()) {
+        KvClient kv = clientOf(servers.leader())) {
       load.awaitMore(500);
 
       // Kill the leader under load, and restart it.
@@ -78,7 +78,7 @@ class ProcessesIT {
   @Test
   void aLogEntryTornByACrashIsRemovedAndReplaced() throws IOException {
     try (AppendLoad load = AppendLoad.start(2, servers::asyncClient);
-        KvClient kv = KvClient.builder().endpoints(servers.leader().endpoint()).build()) {
+        KvClient kv = clientOf(servers.leader())) {
       load.awaitMore(200);
       load.stop();
       servers.awaitEqualDigests();
@@ -102,6 +102,10 @@ class ProcessesIT {
       servers.awaitEqualDigests();
       load.verify(kv);
     }
+  }
+
+  private static KvClient clientOf(ServerProcess server) {
+    return KvClient.builder().endpoints(server.endpoint()).timeout(Eventually.TIMEOUT).build();
   }
 
   /**

@@ -114,7 +114,7 @@ class ReleaseIT {
             .electionTimeout(Duration.ofMillis(200));
     for (int round = 0; round < engines.length; round++) {
       KvServer server = start(Engines.configure(config, engines[round]).build());
-      try (KvClient kv = KvClient.builder().endpoints(self.client().toString()).build()) {
+      try (KvClient kv = clientOf(self)) {
         assertTheFirstCallMayNeedTheNewestLevel(List.of(self.client().toString()));
         kv.put("~" + round, "write");
         assertThat(scan(self.client().toString()))
@@ -331,7 +331,7 @@ class ReleaseIT {
       Member self = member("n1");
       KvServer server =
           start(ServerConfig.builder(Release.CLUSTER, "n1", List.of(self), data).build());
-      try (KvClient kv = KvClient.builder().endpoints(self.client().toString()).build()) {
+      try (KvClient kv = clientOf(self)) {
         run("undo", history.toString(), "--endpoints=" + self.client());
 
         assertThat(kv.get("snapshot/lines").valueAsString())
@@ -340,6 +340,11 @@ class ReleaseIT {
         server.close();
       }
     }
+  }
+
+  private static KvClient clientOf(Member server) {
+    String endpoint = server.client().toString();
+    return KvClient.builder().endpoints(endpoint).timeout(Eventually.TIMEOUT).build();
   }
 
   /** Runs today's {@code kv}, checks that it succeeds, and returns its output. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ratiskv.client.Expiry;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvClient;
+import io.ratiskv.client.ServerStatus;
 import io.ratiskv.it.AppendLoad;
 import io.ratiskv.it.Eventually;
 import io.ratiskv.testing.Slow;
@@ -71,15 +72,16 @@ class RollingRestartIT {
       restart(servers.follower());
       ServerProcess next = servers.follower();
       ServerProcess before = servers.leader();
-      long term = before.status().map(status -> status.raft().term()).orElseThrow();
+      long term = before.awaitStatus().raft().term();
       admin.transferLeadership(before.endpoint(), next.id());
-      assertThat(next.leads()).isTrue();
-      assertThat(next.status().orElseThrow().raft().term()).isGreaterThan(term);
+      assertThat(next.awaitStatus().raft().role()).isEqualTo(ServerStatus.Role.LEADER);
+      assertThat(next.awaitStatus().raft().term()).isGreaterThan(term);
       load.awaitMore(100);
       next.stop();
       // The others would also elect a leader soon after the process exits, without a transfer.
       assertThat(next.lastOutput()).contains("transferred leadership to");
-      assertThat(servers.allBut(next)).anyMatch(ServerProcess::leads);
+      assertThat(servers.allBut(next))
+          .anyMatch(server -> server.awaitStatus().raft().role() == ServerStatus.Role.LEADER);
       load.awaitMore(100);
       load.stop();
       assertThat(load.failures()).isEmpty();

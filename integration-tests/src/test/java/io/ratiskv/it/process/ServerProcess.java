@@ -3,6 +3,7 @@ package io.ratiskv.it.process;
 import io.ratiskv.client.KvAdmin;
 import io.ratiskv.client.KvException;
 import io.ratiskv.client.ServerStatus;
+import io.ratiskv.it.Eventually;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
@@ -224,6 +225,13 @@ public final class ServerProcess {
     } catch (KvException e) {
       return Optional.empty();
     }
+  }
+
+  /** Returns the first status that the server sends, even if a pause of the machine delays it. */
+  public ServerStatus awaitStatus() {
+    List<ServerStatus> found = new ArrayList<>();
+    Eventually.until(id + " answers", () -> status().map(found::add).isPresent());
+    return found.getFirst();
   }
 
   public boolean leads() {

@@ -16,7 +16,6 @@ import io.ratiskv.client.MapScan;
 import io.ratiskv.client.Mirror;
 import io.ratiskv.client.Outcome;
 import io.ratiskv.client.RequestId;
-import io.ratiskv.client.ServerStatus;
 import io.ratiskv.client.Tls;
 import io.ratiskv.internal.OperatorCalls;
 import io.ratiskv.it.Eventually;
@@ -94,7 +93,7 @@ class AccessIT {
   }
 
   private static long commitIndex() {
-    return servers.leader().status().map(status -> status.raft().commitIndex()).orElseThrow();
+    return servers.leader().awaitStatus().raft().commitIndex();
   }
 
   @Test
@@ -270,7 +269,7 @@ class AccessIT {
     try (KvClient first = client("client", "writer");
         KvClient second = client("client", "writer2")) {
       first.put("shared/session", "1");
-      long epoch = servers.leader().status().map(ServerStatus::epoch).orElseThrow();
+      long epoch = servers.leader().awaitStatus().epoch();
       // Session ids are sequential, so they can be guessed. The second client has no session yet.
       List<String> answers = new ArrayList<>();
       for (int session = 1; session <= 20; session++) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.client.KvClient;
+import io.ratiskv.it.Eventually;
 import io.ratiskv.protocol.FreePorts;
 import io.ratiskv.server.KvServer;
 import io.ratiskv.server.config.Member;
@@ -36,7 +37,8 @@ class BrowserIT {
             (reason, message, cause) -> {
               throw new IllegalStateException(message, cause);
             });
-    try (KvClient kv = KvClient.builder().endpoints("127.0.0.1:" + ports.get(0)).build()) {
+    String address = "127.0.0.1:" + ports.get(0);
+    try (KvClient kv = KvClient.builder().endpoints(address).timeout(Eventually.TIMEOUT).build()) {
       kv.put("safe", "1");
       for (int port : ports) {
         assertThat(post(port)).as("port " + port).contains("Unexpected HTTP/1.x request");
