@@ -29,7 +29,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Slow
 @ExtendWith(KvClusterExtension.class)
 class CoordinationTest {
-  private static final Duration TTL = Duration.ofSeconds(2);
+  /** Longer than all waits of a test, so that no pause of the machine ends a lease. */
+  private static final Duration TTL = Duration.ofMinutes(5);
+
+  /** For a lease that an outage must end. */
+  private static final Duration SHORT_TTL = Duration.ofSeconds(2);
+
   private static final Duration LONG = Duration.ofSeconds(30);
 
   private static TestCluster cluster;
@@ -139,7 +144,7 @@ class CoordinationTest {
   @Test
   void aThreadCannotReenterALostLockWhileAnotherClientHoldsIt() throws Exception {
     try (KvClient other = cluster.client().timeout(LONG).build()) {
-      KvReentrantLock lock = new KvReentrantLock(other, "lost-module", TTL);
+      KvReentrantLock lock = new KvReentrantLock(other, "lost-module", SHORT_TTL);
       lock.lock();
       KvLock.Held first = lock.held();
       cluster.kill("n1");
@@ -203,7 +208,7 @@ class CoordinationTest {
   @Test
   void aBarrierPartyPausedBeyondItsTtlStillLearnsThatItsRoundPassed() throws Exception {
     kv.put("pause#paused", "waits", Expiry.after(LONG));
-    new KvBarrier(kv, "pause", 2, TTL).await(LONG).orElseThrow();
+    new KvBarrier(kv, "pause", 2, LONG).await(LONG).orElseThrow();
     awaitKeys("pause#", 1);
     assertThat(kv.get("pause#paused").expiresAfter().orElseThrow()).isGreaterThan(LONG);
   }
@@ -218,20 +223,20 @@ class CoordinationTest {
       await()
           .until(() -> first.members().equals(Map.of("first", "10.0.0.1", "second", "10.0.0.2")));
       first.setData("moved");
-      await().until(() -> second.members().get("first").equals("moved"));
+      await().until(() -> "moved".equals(second.members().get("first")));
       first.close();
       await().until(() -> second.members().equals(Map.of("second", "10.0.0.2")));
-      assertThat(changes.getCount()).isZero();
+      assertThat(changes.await(30, TimeUnit.SECONDS)).isTrue();
     }
   }
 
   @Test
   void aGroupMemberRejoinsAutomaticallyAfterALongOutage() throws Exception {
     try (KvClient other = cluster.client().timeout(LONG).build();
-        KvGroup group = KvGroup.join(other, "cut", "member", "x", TTL)) {
+        KvGroup group = KvGroup.join(other, "cut", "member", "x", SHORT_TTL)) {
       await().until(() -> group.members().containsKey("member"));
       long joined = kv.get("cut#member").version();
-      Lease longer = other.lease(TTL.plusSeconds(1));
+      Lease longer = other.lease(SHORT_TTL.plusSeconds(1));
       cluster.kill("n1");
       cluster.kill("n2");
       longer.lost().get(30, TimeUnit.SECONDS);

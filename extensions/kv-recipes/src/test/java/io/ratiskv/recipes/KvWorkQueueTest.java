@@ -36,7 +36,7 @@ class KvWorkQueueTest {
 
   @Test
   void aJobFinishesExactlyOnceDespiteAbandonedAndLateAttempts(KvClient kv) throws Exception {
-    KvWorkQueue queue = new KvWorkQueue(kv, "mail", TTL);
+    KvWorkQueue queue = new KvWorkQueue(kv, "mail", Duration.ofMinutes(5));
     assertThat(queue.tryTake(Duration.ZERO)).isEmpty();
     assertThat(queue.tryTake(Duration.ofMillis(50))).isEmpty();
     FutureTask<KvWorkQueue.Job> waiting = startTask(queue::take);
@@ -162,9 +162,9 @@ class KvWorkQueueTest {
   void aWorkerKeepsWaitingIfAJobBecomesDueDuringAnOutage(TestCluster cluster, KvClient kv)
       throws Exception {
     AtomicReference<Instant> now = new AtomicReference<>(Instant.EPOCH);
+    new KvWorkQueue(kv, "outage", TTL).withClock(now::get).add("reminder", Duration.ofDays(1));
     KvClient impatient = kv.withTimeout(Duration.ofSeconds(3));
     KvWorkQueue queue = new KvWorkQueue(impatient, "outage", TTL).withClock(now::get);
-    queue.add("reminder", Duration.ofDays(1));
     Background<KvWorkQueue.Job> worker = Background.start(queue::take);
     eventually(() -> worker.isIn(FreeJobs.class));
     // Write enough that the watch has started.

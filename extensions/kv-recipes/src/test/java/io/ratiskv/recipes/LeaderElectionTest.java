@@ -32,6 +32,9 @@ import org.slf4j.LoggerFactory;
 class LeaderElectionTest {
   private static final Duration TTL = Duration.ofSeconds(2);
 
+  /** Longer than all waits of a test, so that no pause of the machine ends a leadership. */
+  private static final Duration LONG_TTL = Duration.ofMinutes(5);
+
   private static TestCluster cluster;
   private static KvClient kv;
 
@@ -82,7 +85,8 @@ class LeaderElectionTest {
 
   @Test
   void aLeaderIsReelectedAfterAClusterOutage() throws Exception {
-    try (LeaderElection election = join("only")) {
+    Candidate only = new Candidate("only");
+    try (LeaderElection election = LeaderElection.join(kv, "election", "only", TTL, only)) {
       assertThat(event()).isEqualTo("only elected");
       cluster.kill("n1");
       cluster.kill("n2");
@@ -223,7 +227,7 @@ class LeaderElectionTest {
   }
 
   private static LeaderElection join(Candidate candidate) {
-    return LeaderElection.join(kv, "election", candidate.name, TTL, candidate);
+    return LeaderElection.join(kv, "election", candidate.name, LONG_TTL, candidate);
   }
 
   private String event() throws InterruptedException {

@@ -74,9 +74,12 @@ class ClientsTest {
       try (redis.clients.jedis.RedisClient jedis = jedis(protocol)) {
         String key = "jedis " + protocol;
         assertThat(jedis.get(key)).isNull();
+        long start = System.nanoTime();
         assertThat(jedis.set(key, "mine", SetParams.setParams().nx().px(60_000))).isEqualTo("OK");
         assertThat(jedis.set(key, "yours", SetParams.setParams().nx().px(60_000))).isNull();
-        assertThat(jedis.ttl(key)).isEqualTo(60);
+        long ttl = jedis.ttl(key);
+        double elapsedSeconds = (System.nanoTime() - start) / 1e9;
+        assertThat(ttl).isBetween(Math.round(60 - elapsedSeconds), 60L);
         try (AbstractTransaction transaction = jedis.multi()) {
           transaction.append(key, "!");
           transaction.get(key);

@@ -77,7 +77,7 @@ class KvCacheTest {
     return new KvCacheManager(
         kv,
         prefix,
-        name -> name.equals("short") ? Duration.ofSeconds(5) : Duration.ofHours(1),
+        name -> name.equals("short") ? Duration.ofMinutes(5) : Duration.ofHours(1),
         null,
         new JavaObjects(List.of("io.ratiskv.spring"), null),
         usage);
@@ -127,7 +127,7 @@ class KvCacheTest {
     assertThat(kv.get("cache/products/a").expiresAfter().orElseThrow())
         .isGreaterThan(Duration.ofMinutes(59));
     assertThat(kv.get("cache/short/a").expiresAfter().orElseThrow())
-        .isLessThanOrEqualTo(Duration.ofSeconds(5));
+        .isLessThanOrEqualTo(Duration.ofMinutes(5));
   }
 
   @Test
