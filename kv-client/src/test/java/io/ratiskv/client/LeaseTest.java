@@ -41,12 +41,13 @@ class LeaseTest {
 
   @Test
   void aLeaseIsRenewedWhileTheClientIsIdle() {
-    Lease lease = result(client.async().lease(Duration.ofSeconds(3)));
+    Lease lease = result(client.async().lease(Duration.ofSeconds(4)));
     client.put("member/1", "x", lease);
     for (int i = 1; i <= 4; i++) {
-      int renewals = i;
-      await().until(() -> cluster.state().renewals() >= renewals);
-      cluster.state().advance(Duration.ofMillis(2900));
+      // Only a renewal after the last advance lets the lease survive the next one.
+      int before = cluster.state().renewals();
+      await().until(() -> cluster.state().renewals() > before);
+      cluster.state().advance(Duration.ofMillis(3900));
     }
     assertThat(lease.isHeld()).isTrue();
     assertThat(client.get("member/1").found()).isTrue();
