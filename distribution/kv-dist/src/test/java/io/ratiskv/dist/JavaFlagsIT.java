@@ -3,6 +3,7 @@ package io.ratiskv.dist;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ratiskv.testing.Slow;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -49,10 +50,13 @@ class JavaFlagsIT {
     "KV_SERVER_JAVA_OPTS=-Xmx64m, 5, 20, true",
     "KV_SERVER_JAVA_OPTS=-XX:MinHeapFreeRatio=80, 80, 100, false",
     "KV_JAVA_OPTS=-XX:MaxHeapFreeRatio=2, 0, 2, false",
+    "KV_SERVER_JAVA_OPTS=@flags, 40, 100, false",
+    "JAVA_TOOL_OPTIONS=-XX:VMOptionsFile=flags, 40, 100, false",
     "JAVA_TOOL_OPTIONS=-Xminf0.3 -XX:MaxHeapFreeRatio=50, 30, 50, false"
   })
   void aServerStartsWithTheUsersFreeRatiosAndThenLeavesThemAlone(
       String setting, int min, int max, boolean grows) throws Exception {
+    Files.writeString(directory.resolve("flags"), "-XX:MinHeapFreeRatio=40\n");
     String printed =
         run(
             "env \"$1\" JDK_JAVA_OPTIONS='-XX:+PrintFlagsFinal -XshowSettings:properties'"

@@ -58,7 +58,7 @@ final class BusyHeap {
 
   /**
    * Returns the instance for this JVM. Empty if the JVM cannot change its ratios, or has others
-   * than the launcher's, which does not see the user's flags in a file.
+   * than the launcher's.
    */
   static Optional<BusyHeap> ofThisJvm() {
     try {
