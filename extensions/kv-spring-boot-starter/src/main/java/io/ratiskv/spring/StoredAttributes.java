@@ -51,12 +51,18 @@ final class StoredAttributes {
         forms.put(
             i, value == null ? List.of(attributes.get(i)) : List.of(attributes.get(i), value));
       }
+      // The usual case: serializing the attributes again has changed none of them.
+      if (areEqual(
+          List.copyOf(unchanged.values()),
+          unchanged.keySet().stream().map(attributes::get).toList())) {
+        return next;
+      }
       for (List<Integer> group : SerialNode.groups(forms)) {
         List<Integer> positions = group.stream().filter(unchanged::containsKey).toList();
         List<SerialNode> before = positions.stream().map(unchanged::get).toList();
         List<SerialNode> after = positions.stream().map(attributes::get).toList();
         // Equal bytes stay, because they share their class descriptors with the other attributes.
-        if (!Arrays.equals(SerialNode.toStream(before), SerialNode.toStream(after))
+        if (!areEqual(before, after)
             && (positions.size() == group.size() || isLossy(before, after))) {
           positions.forEach(i -> attributes.set(i, unchanged.get(i)));
         }
@@ -66,6 +72,11 @@ final class StoredAttributes {
       LOG.debug("Cannot separate the attributes of a session, so all are serialized again", e);
       return next;
     }
+  }
+
+  /** Returns whether attributes have the same bytes, and share the same objects among them. */
+  private static boolean areEqual(List<SerialNode> before, List<SerialNode> after) {
+    return Arrays.equals(SerialNode.toStream(before), SerialNode.toStream(after));
   }
 
   /**
