@@ -112,11 +112,12 @@ spec:
             # - {name: KV_DISK_CACHE, value: 256MiB}
             # - {name: KV_MAX_DATA, value: 6GiB}
             # With the memory engine, the heap holds all data; see "Requirements and sizing" in docs/operations.md.
-            - {name: KV_SERVER_JAVA_OPTS, value: "-Xms2g -Xmx2g -XX:MaxDirectMemorySize=1g"}
+            - {name: KV_SERVER_JAVA_OPTS, value: -Xms2g -Xmx2g}
           resources:
-            # The heap, the direct memory, and 1 GiB for the JVM and for RocksDB with its default cache.
-            requests: {cpu: "1", memory: 4Gi}
-            limits: {memory: 4Gi}
+            # The heap, and 1 GiB for the JVM and for RocksDB with its default cache.
+            requests: {cpu: "1", memory: 3Gi}
+            # Replies to slow clients wait in direct memory, which can grow as large as the heap.
+            limits: {memory: 5Gi}
           ports:
             - {name: clients, containerPort: 7001}
             - {name: servers, containerPort: 7101}
