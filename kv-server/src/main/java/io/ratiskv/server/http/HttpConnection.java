@@ -319,8 +319,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
   private static Answer tooMuchUnsent() {
     return Answer.text(
         503,
-        "not applied: responses that clients have not read take a quarter of the heap's size, which"
-            + " is the limit; retry later");
+        "not applied: responses that clients have not read take a quarter of the direct memory,"
+            + " which is the limit; retry later");
   }
 
   private void write(Answer answer) {

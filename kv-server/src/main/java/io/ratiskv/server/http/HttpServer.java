@@ -38,6 +38,7 @@ import org.apache.ratis.thirdparty.io.netty.handler.codec.http.HttpServerCodec;
 import org.apache.ratis.thirdparty.io.netty.handler.flow.FlowControlHandler;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslHandler;
 import org.apache.ratis.thirdparty.io.netty.handler.timeout.IdleStateHandler;
+import org.apache.ratis.thirdparty.io.netty.util.internal.PlatformDependent;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -97,7 +98,8 @@ public final class HttpServer implements AutoCloseable {
   final UploadMemory uploads = new UploadMemory(MemoryShare.HTTP_UPLOADS.bytes(), MAX_CALLS);
 
   /** The bytes of large responses that may still wait for their clients. */
-  final AtomicLong unsentAllowance = new AtomicLong(MemoryShare.HTTP_UNSENT.bytes());
+  final AtomicLong unsentAllowance =
+      new AtomicLong(MemoryShare.HTTP_UNSENT.of(PlatformDependent.maxDirectMemory()));
 
   /**
    * Runs the handlers. A connection has one request at a time, but requests of closed connections

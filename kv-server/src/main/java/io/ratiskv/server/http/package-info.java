@@ -14,8 +14,8 @@
  *   <li>Uploads ({@code UploadMemory}): bodies above 1/1024 of the heap may together take 1/16 of
  *       it. Up to 64 further uploads wait, and do not count among the 64 requests. Any more get
  *       503.
- *   <li>Unread responses above 64 KiB: as much memory as a quarter of the heap. Beyond that, a
- *       request for another such response gets 503.
+ *   <li>Unread responses above 64 KiB: a quarter of the direct memory. Beyond that, a request for
+ *       another such response gets 503.
  * </ul>
  */
 @NullMarked
