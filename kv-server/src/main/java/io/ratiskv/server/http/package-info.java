@@ -6,7 +6,7 @@
  * {@link io.ratiskv.server.http.DataApi} for {@code /kv/}, which calls the cluster through the Java
  * client. No other package of the server uses the client.
  *
- * <p>The heap limits three things:
+ * <p>Memory limits three things:
  *
  * <ul>
  *   <li>Reads ({@code ReadMemory}): one get or listing of keys at a time for each 16 MiB of heap,
