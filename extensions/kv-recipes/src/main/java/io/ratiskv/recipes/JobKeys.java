@@ -95,6 +95,11 @@ final class JobKeys {
     return KeySelector.prefix(area).matching(rest).unlessMarked(CLAIM);
   }
 
+  /** Selects the first key among the waiting jobs. */
+  KeySelector firstWaiting() {
+    return KeySelector.prefix(waitingPrefix);
+  }
+
   /** Returns whether this is the key of a job that is due. */
   boolean isJob(String key) {
     return Recipes.matches(key, prefix, JOB);

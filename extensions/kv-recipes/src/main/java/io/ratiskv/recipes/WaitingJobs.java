@@ -7,11 +7,13 @@ import io.ratiskv.client.LimitExceededException;
 import io.ratiskv.client.Scan;
 import io.ratiskv.client.UnavailableException;
 import io.ratiskv.internal.ClientLog;
+import io.ratiskv.recipes.JobClaims.Attempt;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -60,15 +62,27 @@ final class WaitingJobs {
     this.clock = clock;
   }
 
-  /** Lets one busy worker promote jobs if it is time, so that a backlog does not starve them. */
-  void promoteIfTime() {
+  /**
+   * Lets one busy worker promote jobs if it is time, so that a backlog does not starve them.
+   *
+   * @param unlessJobsWait makes the worker's attempt on condition that no job waits, and otherwise
+   *     returns null. Unless the last look has found a job, this saves the request for the look
+   * @return the result of that attempt; null if the worker still has to make one
+   */
+  @Nullable Attempt promoteIfTime(Supplier<@Nullable Attempt> unlessJobsWait) {
     long now = clock.millis();
     boolean isTime = nextLookMillis <= now || Math.abs(now - lastLookMillis) >= LOOK_MILLIS;
     if (!isTime || !isBusyWorkerLooking.compareAndSet(false, true)) {
-      return;
+      return null;
     }
     try {
-      var _ = promote();
+      lastLookMillis = now;
+      boolean expectsNone = nextLookMillis == NEVER && firstPromoted == null && pause.isOver();
+      Attempt attempt = expectsNone ? unlessJobsWait.get() : null;
+      if (attempt == null) {
+        var _ = promote();
+      }
+      return attempt;
     } finally {
       isBusyWorkerLooking.set(false);
     }

@@ -127,6 +127,15 @@ class ScheduledJobsTest {
   }
 
   @Test
+  void theFirstTakeOfAnInstanceReceivesAJobThatHasBecomeDueBeforeALaterOne() throws Exception {
+    queue.add("due", HOUR);
+    now = LATER.plusMillis(1);
+    queue.add("later");
+    assertThat(drain(queue(kv))).containsExactly("due", "later");
+    assertThat(kv.count(KeyRange.all())).isZero();
+  }
+
+  @Test
   void dueJobsThatNeedSeveralMovesAllPrecedeALaterJob() throws Exception {
     queue.add("x".repeat(1 << 20), HOUR);
     run(tx -> IntStream.rangeClosed(0, JobMoves.MAX_JOBS).forEach(_ -> queue.add(tx, "due", HOUR)));
