@@ -29,6 +29,8 @@ WARM_MILLIS, MEASURED_MILLIS = 1500, 2000
 ROUNDS_IF_WORSE = 3
 # A longest call up to this is a pause of the machine rather than a property of the version.
 PAUSE_MILLIS = 500
+# ReleaseCost subtracts the CPU time of the compiler threads, so they must not end.
+JAVA_OPTIONS = ["-Xmx1g", "-XX:-UseDynamicNumberOfCompilerThreads"]
 
 Figures = namedtuple("Figures", "throughput client_cpu server_cpu failures longest_call")
 
@@ -69,11 +71,13 @@ class Cluster:
         endpoints = [next(addresses) for _ in range(3)]
         members = ",".join(f"n{i}={endpoint}/{next(addresses)}" for i, endpoint in enumerate(endpoints))
         servers = [start(f"n{i}", [tree.launcher, "server", f"--id=n{i}", f"--servers={members}",
-                                   f"--data={directory}/data/n{i}"], env={"KV_JAVA_OPTS": "-Xmx1g", **os.environ})
+                                   f"--data={directory}/data/n{i}"],
+                         env={"KV_JAVA_OPTS": " ".join(JAVA_OPTIONS), **os.environ})
                    for i in range(3)]
         class_path = trees.joined([tree.installation / "lib/*", trees.PROGRAMS])
-        self.client = start("client", [trees.JAVA + "java", "-Xmx1g", "-cp", class_path, trees.PACKAGE + "ReleaseCost",
-                                       ",".join(endpoints), *(str(each.pid) for each in servers)],
+        self.client = start("client", [trees.JAVA + "java", *JAVA_OPTIONS, "-cp", class_path,
+                                       trees.PACKAGE + "ReleaseCost", ",".join(endpoints),
+                                       *(str(each.pid) for each in servers)],
                             stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
     def measure(self, load, millis):

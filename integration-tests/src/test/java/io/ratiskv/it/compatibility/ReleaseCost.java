@@ -1,5 +1,6 @@
 package io.ratiskv.it.compatibility;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ratiskv.client.Change;
@@ -13,7 +14,11 @@ import io.ratiskv.client.WatchListener;
 import io.ratiskv.recipes.KvLock;
 import io.ratiskv.recipes.KvWorkQueue;
 import java.io.BufferedReader;
+import java.io.IOException;
 import java.io.InputStreamReader;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -33,6 +38,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -50,6 +57,12 @@ public final class ReleaseCost {
   private static final int LEASE_HOLDERS = 100;
   private static final Duration SLOW_ATTEMPT = Duration.ofMillis(2500);
   private static final ExecutorService THREADS = Executors.newCachedThreadPool();
+
+  /** The user and system time in the Linux file {@code stat} of a compiler thread, in ticks. */
+  private static final Pattern COMPILER_TIMES =
+      Pattern.compile("\\(C[12] CompilerThre\\)(?: \\S+){11} (\\d+) (\\d+) ");
+
+  private static final long MICROS_PER_TICK = 10_000;
 
   private final KvClientBuilder clients;
   private final KvClient kv;
@@ -318,9 +331,31 @@ public final class ReleaseCost {
             longest.get() / 1e6);
   }
 
-  private static double cpuMicros(List<ProcessHandle> processes) {
-    return processes.stream()
-        .mapToDouble(each -> each.info().totalCpuDuration().orElseThrow().toNanos() / 1e3)
-        .sum();
+  /** Omits the JIT compiler, which can use more time in a short run than the calls do. */
+  private static double cpuMicros(List<ProcessHandle> processes) throws IOException {
+    double micros = 0;
+    for (ProcessHandle process : processes) {
+      micros += process.info().totalCpuDuration().orElseThrow().toNanos() / 1e3;
+      try (DirectoryStream<Path> threads =
+          Files.newDirectoryStream(Path.of("/proc/" + process.pid(), "task"))) {
+        for (Path thread : threads) {
+          micros -= compilerMicros(thread);
+        }
+      }
+    }
+    return micros;
+  }
+
+  /** Returns the CPU time of a thread if it is a compiler's, and otherwise 0. */
+  private static long compilerMicros(Path thread) {
+    try {
+      Matcher times = COMPILER_TIMES.matcher(Files.readString(thread.resolve("stat"), ISO_8859_1));
+      return times.find()
+          ? (Long.parseLong(times.group(1)) + Long.parseLong(times.group(2))) * MICROS_PER_TICK
+          : 0;
+    } catch (IOException e) {
+      // The thread has ended. With the options of the comparison, no compiler thread does.
+      return 0;
+    }
   }
 }
