@@ -13,7 +13,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- The Maven repository in the unpacked archive. In a copy of this project, set your own repository. -->
     <ratis-kv.repository>${project.baseUri}../repository</ratis-kv.repository>
-    <ratis-kv.version>0.16.0-SNAPSHOT</ratis-kv.version>
+    <ratis-kv.version>0.16.0</ratis-kv.version>
   </properties>
 
   <repositories>

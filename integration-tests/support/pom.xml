@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.ratiskv</groupId>
     <artifactId>ratis-kv-parent</artifactId>
-    <version>0.16.0-SNAPSHOT</version>
+    <version>0.16.0</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
 

@@ -31,7 +31,7 @@ spec:
                   matchLabels: {app: kv}
       containers:
         - name: backup
-          image: ratis-kv:0.16.0-SNAPSHOT
+          image: ratis-kv:0.16.0
           # A subdirectory, because the volume's root belongs to another user.
           # The directory remembers its retention, which is 7d at first. Add --keep to change it.
           args: [backup, --continuous, /backups/kv]

@@ -75,7 +75,7 @@ spec:
             matchLabels: {app: kv}
       containers:
         - name: kv
-          image: ratis-kv:0.16.0-SNAPSHOT
+          image: ratis-kv:0.16.0
           args: [server]
           securityContext:
             allowPrivilegeEscalation: false
